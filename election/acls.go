@@ -1,8 +1,11 @@
 package election
 
 import (
+	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/minikafka/minikafka/internal/base/immutable"
 )
 
 // ACL allows or denies an operation on resources to a principal. Its numbers are those of the
@@ -62,13 +65,64 @@ func (f *ACLFilter) Selects(a ACL) bool {
 		matchesCode(f.Operation, a.Operation) && matchesCode(f.Permission, a.Permission)
 }
 
+// ACLs are the ACLs of an image. A value never changes, and the zero value is empty.
+type ACLs struct{ byResource immutable.Map }
+
+// resourceKey is the beginning of the keys of the ACLs with one pattern. Its first two bytes are the numbers.
+func resourceKey(resource, pattern int8, name string) string {
+	return string([]byte{byte(resource), byte(pattern)}) + name + "\x00"
+}
+
+func (a *ACL) key() string {
+	return resourceKey(a.Resource, a.Pattern, a.Name) + fmt.Sprintf("%q %q %d %d", a.Principal, a.Host, a.Operation, a.Permission)
+}
+
+// prefixes returns the beginnings of the keys of all ACLs that the filter can select.
+func (f *ACLFilter) prefixes() []string {
+	if f.Resource == aclAny || f.Name == nil {
+		return []string{""}
+	}
+	literal := resourceKey(f.Resource, PatternLiteral, *f.Name)
+	prefixed := resourceKey(f.Resource, PatternPrefixed, *f.Name)
+	if f.Pattern != PatternMatch {
+		return []string{literal, prefixed}
+	}
+	return slices.Compact([]string{literal, resourceKey(f.Resource, PatternLiteral, "*"), prefixed[:2]})
+}
+
+// With returns the ACLs with one more.
+func (s ACLs) With(a ACL) ACLs { return ACLs{s.byResource.With(a.key(), a)} }
+
+// Select returns the ACLs that a filter selects.
+func (s ACLs) Select(f ACLFilter) (selected []ACL) {
+	for _, prefix := range f.prefixes() {
+		for value := range s.byResource.Values(prefix) {
+			if a := value.(ACL); f.Selects(a) {
+				selected = append(selected, a)
+			}
+		}
+	}
+	return selected
+}
+
+// Of returns the ACLs that apply to a resource.
+func (s ACLs) Of(resource int8, name string) []ACL {
+	return s.Select(ACLFilter{Resource: resource, Name: &name, Pattern: PatternMatch, Operation: aclAny, Permission: aclAny})
+}
+
+// All returns all ACLs.
+func (s ACLs) All() []ACL {
+	return s.Select(ACLFilter{Resource: aclAny, Pattern: aclAny, Operation: aclAny, Permission: aclAny})
+}
+
 // CreateACLs adds ACLs (AclControlManager.createAcls). The sender checks them. Result: nil.
 type CreateACLs struct{ ACLs []ACL }
 
 func (c *CreateACLs) apply(e *edit) (any, error) { //nolint:unparam // Command needs both results.
 	for _, a := range c.ACLs {
-		if !slices.Contains(e.ACLs, a) {
-			e.ACLs, e.changed = append(slices.Clip(e.ACLs), a), true
+		if e.ACLs.byResource.Get(a.key()) == nil {
+			e.ACLs = e.ACLs.With(a)
+			e.changed = true
 		}
 	}
 	return nil, nil
@@ -80,19 +134,13 @@ type DeleteACLs struct{ Filters []ACLFilter }
 
 func (c *DeleteACLs) apply(e *edit) (any, error) { //nolint:unparam // Command needs both results.
 	deleted := make([][]ACL, len(c.Filters))
-	var left []ACL
-	for _, a := range e.ACLs {
-		selected := false
-		for i := range c.Filters {
-			if c.Filters[i].Selects(a) {
-				deleted[i], selected = append(deleted[i], a), true
-			}
-		}
-		if !selected {
-			left = append(left, a)
+	before := e.ACLs
+	for i, f := range c.Filters {
+		deleted[i] = before.Select(f)
+		for _, a := range deleted[i] {
+			e.ACLs = ACLs{e.ACLs.byResource.Without(a.key())}
+			e.changed = true
 		}
 	}
-	e.changed = e.changed || len(left) < len(e.ACLs)
-	e.ACLs = left
 	return deleted, nil
 }

@@ -118,7 +118,7 @@ func (e *edit) validOverrides(r ConfigResource, configs map[string]string) error
 	if err := e.validateTopic(configs); err != nil {
 		return err
 	}
-	if e.Topics[r.Topic] == nil {
+	if e.Topics.Get(r.Topic) == nil {
 		return fail(ErrUnknownTopicOrPartition, "The topic '%s' does not exist.", r.Topic)
 	}
 	return nil

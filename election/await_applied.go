@@ -37,7 +37,7 @@ func (c *Controller) awaitApplied(ctx context.Context, msg *awaitApplied) error 
 		if !patient {
 			maps.DeleteFunc(behind, func(id int32, _ bool) bool { return !c.reaches(id) })
 		}
-		leads := func(topic string) bool { return m.Topics[topic] != nil && m.Topics[topic].ledBy(behind) }
+		leads := func(topic string) bool { return m.Topics.Get(topic) != nil && m.Topics.Get(topic).ledBy(behind) }
 		mustWait := patient || slices.ContainsFunc(msg.Topics, leads) || c.anyOnlySlow(behind)
 		if len(behind) == 0 || !mustWait {
 			return nil

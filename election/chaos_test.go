@@ -108,7 +108,7 @@ func (c *cluster) recover() {
 	}
 	for _, b := range c.brokers {
 		b.wait(c, "all brokers unfenced and every partition led", func(m *election.Image) bool {
-			for _, t := range m.Topics {
+			for t := range m.Topics.All() {
 				for _, p := range t.Partitions {
 					if p.Leader < 0 {
 						return false
@@ -140,7 +140,7 @@ func (c *cluster) compare(confirmed map[string]bool) {
 		}
 	}
 	for name := range confirmed {
-		if active.Topics[name] == nil {
+		if active.Topics.Get(name) == nil {
 			c.t.Errorf("topic %s was confirmed and is lost", name)
 		}
 	}

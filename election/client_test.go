@@ -99,7 +99,7 @@ func TestCommandsSurviveTheController(t *testing.T) {
 			c.startController(id)
 			c.caughtUp(id, c.controllers[c.activeController()].Image().Index)
 		}
-		if n := len(c.controllers[c.activeController()].Image().Topics); n != 100 {
+		if n := len(c.controllers[c.activeController()].Image().Topics.Names()); n != 100 {
 			t.Errorf("%d topics", n)
 		}
 	})

@@ -71,8 +71,8 @@ func (e *edit) overrides(r ConfigResource) map[string]string {
 		return e.ClusterConfigs
 	case r.IsBroker:
 		return e.BrokerConfigs[r.Broker]
-	case e.Topics[r.Topic] != nil:
-		return e.Topics[r.Topic].Configs
+	case e.Topics.Get(r.Topic) != nil:
+		return e.Topics.Get(r.Topic).Configs
 	}
 	return nil
 }
@@ -90,7 +90,7 @@ func (e *edit) setOverrides(r ConfigResource, configs map[string]string) {
 		e.BrokerConfigs[r.Broker] = configs
 		maps.DeleteFunc(e.BrokerConfigs, empty)
 	default:
-		t := *e.Topics[r.Topic]
+		t := *e.Topics.Get(r.Topic)
 		t.Configs = configs
 		e.setTopic(&t)
 	}

@@ -143,8 +143,8 @@ func TestAlterConfigsEachResourceAlone(t *testing.T) {
 			t.Errorf("%d: %v, want %v", i, errs[i], want)
 		}
 	}
-	if w.image.Topics["a"].Configs["x"] != "1" || len(w.image.Topics["b"].Configs) != 0 {
-		t.Errorf("a %v, b %v", w.image.Topics["a"].Configs, w.image.Topics["b"].Configs)
+	if w.image.Topics.Get("a").Configs["x"] != "1" || len(w.image.Topics.Get("b").Configs) != 0 {
+		t.Errorf("a %v, b %v", w.image.Topics.Get("a").Configs, w.image.Topics.Get("b").Configs)
 	}
 }
 

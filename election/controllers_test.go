@@ -119,7 +119,7 @@ func TestControllerFailover(t *testing.T) {
 			}
 			c.startController(old)
 			c.caughtUp(old, b.Image().Index)
-			if c.controllers[old].Image().Topics["before"] == nil {
+			if c.controllers[old].Image().Topics.Get("before") == nil {
 				t.Error("the restarted controller lost a topic")
 			}
 		}
@@ -170,7 +170,7 @@ func TestIsolatedActiveControllerIsReplaced(t *testing.T) {
 		}
 		c.fabric.Split([]fabric.Node{alone}, append(rest, fabric.Broker(1), fabric.Broker(2)))
 		topic := c.createTopic(c.brokers[1], "orders", 1, 2, nil)
-		if topic == nil || c.controllers[old].Image().Topics["orders"] != nil {
+		if topic == nil || c.controllers[old].Image().Topics.Get("orders") != nil {
 			t.Error("the topic should be known on the majority's side only")
 		}
 		c.fabric.Heal()
@@ -237,7 +237,7 @@ func restart(t *testing.T, end func(*election.Controller) error) {
 		t.Errorf("restart took %v", took)
 	}
 	m := b.wait(c, "an image of the second reign", func(m *election.Image) bool { return m.Term > before.Term })
-	if m.TopicsByID[m.Topics["orders"].ID] != m.Topics["orders"] {
+	if m.Topics.ByID(m.Topics.Get("orders").ID) != m.Topics.Get("orders") {
 		t.Error("the topics by id differ from those by name")
 	}
 	after := *m

@@ -32,6 +32,7 @@
 //	            active controller has left the fabric, or after the only one has failed to write
 //	            keepLeader: one of several stands for election or resigns after timeouts
 //	            rule: during a reign, fences brokers and elects periodically
+//	            snapshotAfter: after a restart, takes a snapshot of what was replayed
 //	            raft's own
 //	client      live: registers the broker and sends heartbeats
 //	            pull: asks for images and calls OnImage

@@ -3,7 +3,6 @@ package election
 import (
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/minikafka/minikafka/log"
 )
@@ -25,6 +24,8 @@ type controllerOnly struct {
 	// Starting are the brokers that have not joined since the whole cluster started. Unclean
 	// elections wait for them.
 	Starting []int32
+	// NoRemovals is set until a command may have deleted or moved replicas. A snapshot that lacks it promises nothing.
+	NoRemovals bool `json:",omitempty"`
 }
 
 // offline are the replicas that one broker cannot serve.
@@ -38,7 +39,7 @@ func (o offline) holds(id log.PartitionID) bool {
 }
 
 // edit is a copy of an image that a batch of commands changes. Its maps are its own,
-// except ClusterConfigs, Features and Static, which are replaced as a whole. Brokers,
+// except Topics, ACLs, ClusterConfigs, Features and Static, which are replaced. Brokers,
 // topics and partitions are shared with the image: a change replaces them.
 type edit struct {
 	Image
@@ -52,7 +53,6 @@ type edit struct {
 func newEdit(m *Image, h controllerOnly, rules ConfigRules) *edit {
 	e := &edit{Image: *m, controllerOnly: h, configRules: rules, copied: map[log.TopicID]bool{}}
 	e.Brokers, e.Offline = cloned(m.Brokers), cloned(h.Offline)
-	e.Topics, e.TopicsByID = cloned(m.Topics), cloned(m.TopicsByID)
 	e.BrokerConfigs, e.NamedConfigs = cloned(m.BrokerConfigs), cloned(m.NamedConfigs)
 	return e
 }
@@ -71,19 +71,18 @@ func (e *edit) setBroker(b *Broker) {
 
 // setTopic adds or replaces a topic.
 func (e *edit) setTopic(t *Topic) {
-	e.Topics[t.Name], e.TopicsByID[t.ID] = t, t
+	e.Topics = e.Topics.With(t)
 	e.changed = true
 }
 
 func (e *edit) removeTopic(t *Topic) {
-	delete(e.Topics, t.Name)
-	delete(e.TopicsByID, t.ID)
+	e.Topics = e.Topics.without(t)
 	e.changed = true
 }
 
 // setPartition replaces partition i of a topic, or appends it.
 func (e *edit) setPartition(id log.TopicID, i int, p *Partition) {
-	t := e.TopicsByID[id]
+	t := e.Topics.ByID(id)
 	if !e.copied[id] {
 		c := *t
 		c.Partitions = slices.Clone(t.Partitions)
@@ -97,11 +96,6 @@ func (e *edit) setPartition(id log.TopicID, i int, p *Partition) {
 		t.Partitions[i] = p
 	}
 	e.changed = true
-}
-
-// sortedTopics lists the topics by name.
-func (e *edit) sortedTopics() []*Topic {
-	return slices.SortedFunc(maps.Values(e.Topics), func(a, b *Topic) int { return strings.Compare(a.Name, b.Name) })
 }
 
 // cloned copies a map; the copy of a nil map is not nil.

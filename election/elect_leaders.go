@@ -11,7 +11,7 @@ func (c *ElectLeaders) apply(e *edit) (any, error) {
 	if c.Partitions != nil {
 		return results, nil
 	}
-	for _, t := range e.sortedTopics() {
+	for t := range e.Topics.All() {
 		for i := range t.Partitions {
 			ref := PartitionRef{t.Name, int32(i)}
 			if err := e.electLeader(ref, c.Unclean); !errors.Is(err, ErrElectionNotNeeded) {
@@ -25,7 +25,7 @@ func (c *ElectLeaders) apply(e *edit) (any, error) {
 // electLeader elects for one partition. No config needs to allow an unclean election that
 // is requested.
 func (e *edit) electLeader(ref PartitionRef, unclean bool) error {
-	t := e.Topics[ref.Topic]
+	t := e.Topics.Get(ref.Topic)
 	if t == nil {
 		return fail(ErrUnknownTopicOrPartition, "No such topic as %s", ref.Topic)
 	}

@@ -217,7 +217,7 @@ func TestEffectiveMinISR(t *testing.T) {
 	}{{"5", "1 2", 2}, {"2", "1 2 3", 2}, {"1", "1", 1}} {
 		w.create(numbers(c.rf), map[string]string{minISRConfig: c.min})
 		e := newEdit(w.image, w.controllerOnly, w.rules)
-		if got := e.effectiveMinISR(e.Topics["t"]); got != c.want {
+		if got := e.effectiveMinISR(e.Topics.Get("t")); got != c.want {
 			t.Errorf("min.insync.replicas %s on %s: %d", c.min, c.rf, got)
 		}
 		w.must(&DeleteTopics{Topics: []TopicRef{{Name: "t"}}})
@@ -239,7 +239,7 @@ func TestMinISROfOneTopic(t *testing.T) {
 	if got := show(w.partition()); got != "1 e0 p3 isr[1]" {
 		t.Error(got)
 	}
-	if got := show(w.image.Topics["other"].Partitions[0]); got != "1 e0 p2 isr[1] elr[2]" {
+	if got := show(w.image.Topics.Get("other").Partitions[0]); got != "1 e0 p2 isr[1] elr[2]" {
 		t.Error(got)
 	}
 }

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"maps"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -13,7 +12,6 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/minikafka/minikafka/internal/base/notify"
-	"github.com/minikafka/minikafka/log"
 )
 
 // fsm is the controller's state machine: it turns the entries of the controller's
@@ -36,13 +34,13 @@ type state struct {
 
 func newFSM(rules ConfigRules, logger *slog.Logger) *fsm {
 	f := &fsm{rules: rules, logger: logger}
-	f.state.Store(&state{image: emptyImage()})
+	f.state.Store(&state{emptyImage(), controllerOnly{NoRemovals: true}})
 	return f
 }
 
 func emptyImage() *Image {
 	return &Image{
-		Brokers: map[int32]*Broker{}, Topics: map[string]*Topic{}, TopicsByID: map[log.TopicID]*Topic{},
+		Brokers:        map[int32]*Broker{},
 		ClusterConfigs: map[string]string{}, BrokerConfigs: map[int32]map[string]string{},
 		NamedConfigs: map[NamedResource]map[string]string{},
 		Features:     map[string]int16{},
@@ -97,6 +95,7 @@ func (f *fsm) applyCommands(commands []loggedCommand) {
 		changedBefore := e.changed
 		e.changed = false
 		answer, err := cmd.apply(e)
+		e.NoRemovals = e.NoRemovals && !removes(cmd.Command)
 		if !e.changed {
 			// An image has the place of its last change. Otherwise that would depend on how each controller batches the entries.
 			e.Term, e.Index = termBefore, indexBefore
@@ -117,18 +116,20 @@ func (f *fsm) applyCommands(commands []loggedCommand) {
 	}
 }
 
-// savedState is a snapshot: the image with a list of topics instead of both maps.
+// savedState is a snapshot: the image with lists of its topics and ACLs.
 type savedState struct {
 	*Image
-	Topics     []*Topic
-	TopicsByID any            `json:",omitempty"` // hides the image's
-	Hidden     controllerOnly // stored snapshots have this name
+	Topics []*Topic
+	ACLs   []ACL
+	Hidden controllerOnly // stored snapshots have this name
 }
 
 // Snapshot takes the newest image, which never changes.
 func (f *fsm) Snapshot() (raft.FSMSnapshot, error) {
 	s := f.state.Load()
-	return &savedState{Image: s.image, Topics: slices.Collect(maps.Values(s.image.Topics)), Hidden: s.controllerOnly}, nil
+	return &savedState{
+		Image: s.image, Topics: slices.Collect(s.image.Topics.All()), ACLs: s.image.ACLs.All(), Hidden: s.controllerOnly,
+	}, nil
 }
 
 // Persist writes the snapshot.
@@ -151,7 +152,10 @@ func (f *fsm) Restore(r io.ReadCloser) error {
 		return fmt.Errorf("%w: %w", errEntry, err)
 	}
 	for _, t := range s.Topics {
-		s.Image.Topics[t.Name], s.Image.TopicsByID[t.ID] = t, t
+		s.Image.Topics = s.Image.Topics.With(t)
+	}
+	for _, a := range s.ACLs {
+		s.Image.ACLs = s.Image.ACLs.With(a)
 	}
 	f.publish(s.Image, s.Hidden)
 	return nil

@@ -216,9 +216,9 @@ func (b *broker) wait(c *cluster, what string, ok func(*election.Image) bool) *e
 
 func describe(m *election.Image) string {
 	s := ""
-	for name, t := range m.Topics {
+	for t := range m.Topics.All() {
 		for i, p := range t.Partitions {
-			s += fmt.Sprintf("\n%s-%d %+v", name, i, *p)
+			s += fmt.Sprintf("\n%s-%d %+v", t.Name, i, *p)
 		}
 	}
 	for _, b := range m.Brokers {
@@ -255,12 +255,12 @@ func (c *cluster) createTopic(b *broker, name string, partitions int32, rf int16
 	if err := b.WaitFor(c.ctx(), r.Index); err != nil {
 		c.t.Fatal(err)
 	}
-	return b.Image().Topics[name]
+	return b.Image().Topics.Get(name)
 }
 
 // partition is partition 0 of topic t.
 func partition(m *election.Image) *election.Partition {
-	if t := m.Topics["t"]; t != nil {
+	if t := m.Topics.Get("t"); t != nil {
 		return t.Partitions[0]
 	}
 	return &election.Partition{Leader: -2}
@@ -273,7 +273,7 @@ func same(a []int32, b ...int32) bool { return slices.Equal(a, b) }
 // alterISR is a leader's change of the ISR of partition 0 of topic t.
 func alterISR(m *election.Image, b *broker, p *election.Partition, isr ...int32) *election.AlterPartition {
 	cmd := &election.AlterPartition{
-		Broker: b.id, BrokerEpoch: b.Epoch(), Partition: log.PartitionID{Topic: m.Topics["t"].ID},
+		Broker: b.id, BrokerEpoch: b.Epoch(), Partition: log.PartitionID{Topic: m.Topics.Get("t").ID},
 		LeaderEpoch: p.LeaderEpoch, PartitionEpoch: p.PartitionEpoch,
 	}
 	for _, id := range isr {

@@ -11,9 +11,7 @@ type Image struct {
 	ClusterID   string
 	// Brokers are all registered brokers, including fenced ones.
 	Brokers map[int32]*Broker
-	// Topics and TopicsByID hold the same topics, by name and by id.
-	Topics     map[string]*Topic
-	TopicsByID map[log.TopicID]*Topic
+	Topics  Topics
 	// ClusterConfigs are the dynamic configs of all brokers, BrokerConfigs those of
 	// single brokers.
 	ClusterConfigs map[string]string
@@ -24,7 +22,7 @@ type Image struct {
 	Credentials map[string][]SCRAMCredential
 	// Tokens are the delegation tokens by their ids.
 	Tokens map[string]*DelegationToken
-	ACLs   []ACL
+	ACLs   ACLs
 	Quotas []Quota
 	// Features are the finalized feature levels, by Kafka's names.
 	Features map[string]int16
@@ -81,7 +79,7 @@ type Partition struct {
 
 // Partition returns a partition, or nil if it does not exist.
 func (m *Image) Partition(id log.PartitionID) *Partition {
-	t := m.TopicsByID[id.Topic]
+	t := m.Topics.ByID(id.Topic)
 	if t == nil || id.Partition < 0 || int(id.Partition) >= len(t.Partitions) {
 		return nil
 	}
@@ -90,7 +88,7 @@ func (m *Image) Partition(id log.PartitionID) *Partition {
 
 // TopicName returns the name of a topic, or "" if it does not exist.
 func (m *Image) TopicName(id log.TopicID) string {
-	if t := m.TopicsByID[id]; t != nil {
+	if t := m.Topics.ByID(id); t != nil {
 		return t.Name
 	}
 	return ""

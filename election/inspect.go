@@ -43,7 +43,9 @@ func Inspect(path string, rules ConfigRules) (*Contents, error) {
 			return fmt.Errorf("%w: %w", log.ErrCorruptFile, err)
 		}
 		c.Commit, c.Image = tx.Bucket(bucketMeta).Sequence(), f.image()
-		c.StaticMinISR = strings.TrimSpace(f.state.Load().controllerOnly.Static[minISRConfig])
+		hidden := f.state.Load().controllerOnly
+		c.StaticMinISR = strings.TrimSpace(hidden.Static[minISRConfig])
+		c.Removals = !hidden.NoRemovals
 		return nil
 	})
 	if err != nil || c.Last.Index == 0 {
@@ -60,7 +62,7 @@ func (c *Contents) replay(tx *bolt.Tx, format string, f *fsm) error {
 		if err := errors.Join(json.Unmarshal(plain(format, b.Get(keySnapshotMeta)), &meta), f.Restore(data)); err != nil {
 			return err
 		}
-		c.Last, c.Removals = log.Progress{Term: meta.Term, Index: meta.Index}, true
+		c.Last = log.Progress{Term: meta.Term, Index: meta.Index}
 	}
 	var commands []loggedCommand
 	cursor := tx.Bucket(bucketLog).Cursor()
@@ -72,7 +74,6 @@ func (c *Contents) replay(tx *bolt.Tx, format string, f *fsm) error {
 		c.Last = log.Progress{Term: l.Term, Index: l.Index}
 		if proposal, cmd, err := decode(l.Data); err == nil && l.Type == raft.LogCommand {
 			commands = append(commands, loggedCommand{cmd, l.Term, l.Index, proposal})
-			c.Removals = c.Removals || removes(cmd)
 		} else if !ofRaft(&l) {
 			return errEntry
 		}

@@ -4,7 +4,7 @@ import "slices"
 
 // apply changes the ISR of a partition (RCM.alterPartition).
 func (c *AlterPartition) apply(e *edit) (any, error) {
-	t, p := e.TopicsByID[c.Partition.Topic], e.Partition(c.Partition)
+	t, p := e.Topics.ByID(c.Partition.Topic), e.Partition(c.Partition)
 	if err := c.validate(e, t, p); err != nil {
 		return nil, err
 	}

@@ -17,7 +17,7 @@ func TestAlterPartitionOrder(t *testing.T) {
 		t.Fatal(err)
 	}
 	p := w.partition() // Leader 2, leader epoch 1, partition epoch 3; 3 is fenced.
-	id := log.PartitionID{Topic: w.image.Topics["t"].ID}
+	id := log.PartitionID{Topic: w.image.Topics.Get("t").ID}
 
 	// Each step corrects the error of the previous one.
 	cmd := AlterPartition{
@@ -89,7 +89,7 @@ func TestAlterPartitionAnswers(t *testing.T) {
 	w := newWorld(t, true, 1, 2, 3)
 	w.create([]int32{1, 2, 3}, nil)
 	answer := w.must(&AlterPartition{
-		Broker: 1, BrokerEpoch: w.epoch(1), Partition: log.PartitionID{Topic: w.image.Topics["t"].ID},
+		Broker: 1, BrokerEpoch: w.epoch(1), Partition: log.PartitionID{Topic: w.image.Topics.Get("t").ID},
 		NewISR: []ISRMember{{1, w.epoch(1)}, {3, w.epoch(3)}},
 	}).(AlterPartitionResult)
 	if got := show(&answer.Partition); got != "1 e0 p1 isr[1 3]" {
@@ -107,7 +107,7 @@ func TestRecoveryState(t *testing.T) {
 	}
 	p := w.partition()
 	cmd := AlterPartition{
-		Broker: 2, BrokerEpoch: w.epoch(2), Partition: log.PartitionID{Topic: w.image.Topics["t"].ID},
+		Broker: 2, BrokerEpoch: w.epoch(2), Partition: log.PartitionID{Topic: w.image.Topics.Get("t").ID},
 		LeaderEpoch: p.LeaderEpoch, PartitionEpoch: p.PartitionEpoch,
 		NewISR: []ISRMember{{2, -1}}, Recovering: true,
 	}

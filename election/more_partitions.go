@@ -19,10 +19,10 @@ func (c *CreatePartitions) apply(e *edit) (any, error) {
 			results[i].Err = fail(ErrInvalidRequest, "Duplicate topic name.")
 		case total > maxPartitionsPerRequest:
 			results[i].Err = fail(ErrPolicyViolation, "Excessively large number of partitions per request.")
-		case e.Topics[t.Name] == nil:
+		case e.Topics.Get(t.Name) == nil:
 			results[i].Err = fail(ErrUnknownTopicOrPartition, "This server does not host this topic-partition.")
 		default:
-			results[i] = e.addPartitions(e.Topics[t.Name], &c.Topics[i])
+			results[i] = e.addPartitions(e.Topics.Get(t.Name), &c.Topics[i])
 		}
 	}
 	return results, nil

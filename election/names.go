@@ -37,31 +37,16 @@ func notInTopicName(c rune) bool {
 
 // colliding returns an existing topic whose metrics would have the same name, or "".
 func (m *Image) colliding(name string) string {
-	if !strings.ContainsAny(name, "._") {
-		return ""
-	}
-	for other := range m.Topics {
-		if other != name && sameInMetrics(other, name) {
-			return other
+	for other := range m.Topics.inMetrics.Values(nameInMetrics(name)) {
+		if other != name {
+			return other.(string)
 		}
 	}
 	return ""
 }
 
-// sameInMetrics reports whether two names are equal if a period counts as an underscore.
-func sameInMetrics(a, b string) bool {
-	if len(a) != len(b) {
-		return false
-	}
-	isSeparator := func(c byte) bool { return c == '.' || c == '_' }
-	for i := range len(a) {
-		bothSeparators := isSeparator(a[i]) && isSeparator(b[i])
-		if a[i] != b[i] && !bothSeparators {
-			return false
-		}
-	}
-	return true
-}
+// nameInMetrics counts a period as an underscore. It ends with a space, so that it is no prefix of another name's.
+func nameInMetrics(name string) string { return strings.ReplaceAll(name, ".", "_") + " " }
 
 // internalName reports whether the topic belongs to the brokers, not to a user.
 func internalName(name string) bool { return strings.HasPrefix(name, "__") }

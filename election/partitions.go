@@ -44,9 +44,9 @@ func (e *edit) mode(t *Topic) electionMode {
 // eachPartition visits the partitions that match, topics by name. visit may change
 // the partition.
 func (e *edit) eachPartition(match func(*Partition) bool, visit func(t *Topic, i int, p *Partition)) {
-	for _, t := range e.sortedTopics() {
+	for t := range e.Topics.All() {
 		for i := range t.Partitions {
-			now := e.TopicsByID[t.ID] // visit may have replaced the topic.
+			now := e.Topics.ByID(t.ID) // visit may have replaced the topic.
 			if p := now.Partitions[i]; match(p) {
 				visit(now, i, p)
 			}
@@ -77,7 +77,7 @@ func leaderless(p *Partition) bool { return p.Leader == noLeader }
 
 // leads reports whether the broker leads any partition.
 func (m *Image) leads(broker int32) bool {
-	for _, t := range m.Topics {
+	for t := range m.Topics.All() {
 		if t.ledBy(map[int32]bool{broker: true}) {
 			return true
 		}

@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"math/rand/v2"
 	"reflect"
+	"slices"
 	"testing"
 
 	"github.com/hashicorp/raft"
@@ -76,11 +77,11 @@ func asJSON(t *testing.T, f *fsm) string {
 	t.Helper()
 	p := f.state.Load()
 	b, err := json.Marshal(struct {
-		Topics  map[string]*Topic
+		Topics  []*Topic
 		Brokers map[int32]*Broker
 		Hidden  controllerOnly
 		Index   uint64
-	}{p.image.Topics, p.image.Brokers, p.controllerOnly, p.image.Index})
+	}{slices.Collect(p.image.Topics.All()), p.image.Brokers, p.controllerOnly, p.image.Index})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -139,7 +140,7 @@ func someBrokers(r *rand.Rand) []int32 {
 // randomChange returns a change of an ISR or, less often, of something else.
 func randomChange(r *rand.Rand, m *Image, name string) Command {
 	value := fmt.Sprint(1 + r.IntN(3))
-	t := m.Topics[name]
+	t := m.Topics.Get(name)
 	if t == nil || r.IntN(6) == 0 {
 		switch r.IntN(8) {
 		case 0:

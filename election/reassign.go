@@ -28,7 +28,7 @@ func (c *AlterReassignments) apply(e *edit) (any, error) {
 }
 
 func (e *edit) reassign(r Reassignment, allowRFChange bool) error {
-	t := e.Topics[r.Topic]
+	t := e.Topics.Get(r.Topic)
 	if t == nil {
 		return fail(ErrUnknownTopicOrPartition, "Unable to find a topic named %s.", r.Topic)
 	}

@@ -16,12 +16,12 @@ import (
 // spread over the brokers, whatever the order in which these join.
 func (c *Controller) Reopen(ctx context.Context, progress func(broker int32, id log.PartitionID) log.Progress) error {
 	cmd := &reopen{Longest: map[string][][]int32{}}
-	for name, t := range c.Image().Topics {
+	for t := range c.Image().Topics.All() {
 		for i, p := range t.Partitions {
 			id := log.PartitionID{Topic: t.ID, Partition: int32(i)}
 			compare := func(a, b int32) int { return progress(a, id).Compare(progress(b, id)) }
 			best := slices.MaxFunc(p.Replicas, compare)
-			cmd.Longest[name] = append(cmd.Longest[name], []int32{best})
+			cmd.Longest[t.Name] = append(cmd.Longest[t.Name], []int32{best})
 		}
 	}
 	_, err := c.propose(ctx, cmd)
@@ -51,8 +51,8 @@ func (c *reopen) apply(e *edit) (any, error) {
 		next.Fenced, next.ShuttingDown = true, false
 		e.setBroker(&next)
 	}
-	for name, t := range e.Topics {
-		for i, longest := range c.Longest[name] {
+	for t := range e.Topics.All() {
+		for i, longest := range c.Longest[t.Name] {
 			p := *t.Partitions[i]
 			p.Leader, p.LeaderEpoch, p.PartitionEpoch = noLeader, p.LeaderEpoch+1, p.PartitionEpoch+1
 			p.ISR, p.ELR, p.LastKnownELR = longest, nil, longest[:1:1]

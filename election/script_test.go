@@ -110,17 +110,18 @@ func (w *world) create(replicas []int32, configs map[string]string) {
 	}
 }
 
-func (w *world) partition() *Partition { return w.image.Topics["t"].Partitions[0] }
+func (w *world) partition() *Partition { return w.image.Topics.Get("t").Partitions[0] }
 
 // checkInvariants checks what must be true after every command.
 func (w *world) checkInvariants(before, after *Image) {
 	w.t.Helper()
-	for name, t := range after.Topics {
+	for t := range after.Topics.All() {
+		name := t.Name
 		for i, p := range t.Partitions {
 			if err := invariants(after, p); err != "" {
 				w.t.Errorf("%s-%d %s: %s", name, i, show(p), err)
 			}
-			old := before.Topics[name]
+			old := before.Topics.Get(name)
 			if old == nil || i >= len(old.Partitions) {
 				continue
 			}
@@ -247,7 +248,7 @@ func (w *world) brokerStep(verb, rest string) error {
 		case "offline":
 			cmd = &ReportOffline{Broker: id, BrokerEpoch: w.epoch(id)}
 		case "failed": // Only its replica of the partition.
-			cmd = &ReportOffline{Broker: id, BrokerEpoch: w.epoch(id), Partitions: []log.PartitionID{{Topic: w.image.Topics["t"].ID}}}
+			cmd = &ReportOffline{Broker: id, BrokerEpoch: w.epoch(id), Partitions: []log.PartitionID{{Topic: w.image.Topics.Get("t").ID}}}
 		case "other-failed": // Only its replica of another partition.
 			cmd = &ReportOffline{Broker: id, BrokerEpoch: w.epoch(id), Partitions: []log.PartitionID{{Partition: 1}}}
 		case "recovered":
@@ -269,7 +270,7 @@ func (w *world) brokerStep(verb, rest string) error {
 func (w *world) alterISR(isr []int32) error {
 	p := w.partition()
 	cmd := &AlterPartition{
-		Broker: p.Leader, BrokerEpoch: w.epoch(p.Leader), Partition: log.PartitionID{Topic: w.image.Topics["t"].ID},
+		Broker: p.Leader, BrokerEpoch: w.epoch(p.Leader), Partition: log.PartitionID{Topic: w.image.Topics.Get("t").ID},
 		LeaderEpoch: p.LeaderEpoch, PartitionEpoch: p.PartitionEpoch,
 	}
 	for _, id := range isr {

@@ -326,7 +326,7 @@ func TestStartWithoutTheOldController(t *testing.T) {
 		c.fabric.Pause(fabric.Controller(c.activeController()))
 		close(paused)
 		c.createTopic(c.brokers[2], "a", 1, 1, nil)
-		b.wait(c, "the topic", func(m *election.Image) bool { return m.Topics["a"] != nil })
+		b.wait(c, "the topic", func(m *election.Image) bool { return m.Topics.Get("a") != nil })
 	})
 }
 
@@ -378,7 +378,7 @@ func TestImagesNeverGoBack(t *testing.T) {
 			c.createTopic(c.brokers[1], fmt.Sprint("topic", i), 1, 3, nil)
 		}
 		for id, b := range c.brokers {
-			b.wait(c, "the last topic", func(m *election.Image) bool { return m.Topics["topic19"] != nil })
+			b.wait(c, "the last topic", func(m *election.Image) bool { return m.Topics.Get("topic19") != nil })
 			synctest.Wait()
 			if !slices.IsSorted(b.seen) || len(slices.Compact(slices.Clone(b.seen))) != len(b.seen) {
 				t.Errorf("broker %d saw %v", id, b.seen)

@@ -49,9 +49,9 @@ func (c *CreateTopics) apply(e *edit) (any, error) {
 		}
 	}
 	for i := range results {
-		t := e.TopicsByID[c.IDs[i]]
+		t := e.Topics.ByID(c.IDs[i])
 		if t == nil && c.KeepExisting {
-			t = e.Topics[c.Topics[i].Name]
+			t = e.Topics.Get(c.Topics[i].Name)
 		}
 		if t != nil {
 			results[i] = e.created(t)
@@ -107,7 +107,7 @@ func (e *edit) validateNew(n *NewTopic) error {
 	if err := ValidateTopicName(n.Name); err != nil {
 		return err
 	}
-	if e.Topics[n.Name] != nil {
+	if e.Topics.Get(n.Name) != nil {
 		return fail(ErrTopicExists, "Topic '%s' already exists.", n.Name)
 	}
 	if other := e.colliding(n.Name); other != "" {
@@ -204,7 +204,7 @@ func (c *DeleteTopics) apply(e *edit) (any, error) {
 	count := map[TopicRef]int{} // A topic with a name counts by its id, too.
 	for _, r := range c.Topics {
 		count[r]++
-		if t := e.Topics[r.Name]; t != nil {
+		if t := e.Topics.Get(r.Name); t != nil {
 			count[TopicRef{ID: t.ID}]++
 		}
 	}
@@ -233,12 +233,12 @@ func (m *Image) find(r TopicRef) (*Topic, error) {
 		return nil, fail(ErrInvalidRequest, "You may not specify both topic name and topic id.")
 	case r.Name == "" && !byID:
 		return nil, fail(ErrInvalidRequest, "Neither topic name nor id were specified.")
-	case byID && m.TopicsByID[r.ID] == nil:
+	case byID && m.Topics.ByID(r.ID) == nil:
 		return nil, fail(ErrUnknownTopicID, "This server does not host this topic ID.")
 	case byID:
-		return m.TopicsByID[r.ID], nil
-	case m.Topics[r.Name] == nil:
+		return m.Topics.ByID(r.ID), nil
+	case m.Topics.Get(r.Name) == nil:
 		return nil, fail(ErrUnknownTopicOrPartition, "This server does not host this topic-partition.")
 	}
-	return m.Topics[r.Name], nil
+	return m.Topics.Get(r.Name), nil
 }

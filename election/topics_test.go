@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 
@@ -96,8 +97,8 @@ func TestCreateTopicsCodes(t *testing.T) {
 				}
 				return
 			}
-			topic := w.image.Topics[c.topic.Name]
-			if topic.ID != r.ID || w.image.TopicsByID[r.ID] != topic || int(r.Partitions) != len(topic.Partitions) ||
+			topic := w.image.Topics.Get(c.topic.Name)
+			if topic.ID != r.ID || w.image.Topics.ByID(r.ID) != topic || int(r.Partitions) != len(topic.Partitions) ||
 				int(r.ReplicationFactor) != len(topic.Partitions[0].Replicas) || r.Index != w.image.Index {
 				t.Errorf("answer %+v for %+v", r, topic)
 			}
@@ -116,7 +117,7 @@ func TestCreateTopicsInOneRequest(t *testing.T) {
 	}
 	before := w.image
 	cmd := &CreateTopics{Topics: []NewTopic{auto("z", 2, 1)}, ValidateOnly: true, IDs: []log.TopicID{{1}}}
-	if r := w.must(cmd).([]CreateTopicResult); r[0].Err != nil || w.image != before || w.image.Topics["z"] != nil {
+	if r := w.must(cmd).([]CreateTopicResult); r[0].Err != nil || w.image != before || w.image.Topics.Get("z") != nil {
 		t.Errorf("validated only: %v", r[0].Err)
 	}
 }
@@ -128,9 +129,9 @@ func TestCreateTopicsSentAgain(t *testing.T) {
 	w := newWorld(t, true, 1)
 	cmd := &CreateTopics{Topics: []NewTopic{auto("a", 2, 1)}, IDs: []log.TopicID{{7}}}
 	first := w.must(cmd).([]CreateTopicResult)[0]
-	topic := w.image.Topics["a"]
+	topic := w.image.Topics.Get("a")
 	again := w.must(cmd).([]CreateTopicResult)[0]
-	if again.Err != nil || again.ID != first.ID || again.Partitions != 2 || again.Index != w.image.Index || w.image.Topics["a"] != topic {
+	if again.Err != nil || again.ID != first.ID || again.Partitions != 2 || again.Index != w.image.Index || w.image.Topics.Get("a") != topic {
 		t.Errorf("first %+v, again %+v", first, again)
 	}
 	cmd.IDs = []log.TopicID{{8}}
@@ -164,7 +165,7 @@ func TestDeleteTopics(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, true, 1)
 	w.createTopics(auto("a", 1, 1), auto("b", 1, 1), auto("c", 1, 1), auto("d", 1, 1))
-	id := func(name string) log.TopicID { return w.image.Topics[name].ID }
+	id := func(name string) log.TopicID { return w.image.Topics.Get(name).ID }
 	b, c, d := id("b"), id("c"), id("d")
 	r := w.must(&DeleteTopics{Topics: []TopicRef{
 		{Name: "a"}, {ID: b}, {Name: "none"}, {ID: log.TopicID{9}}, {Name: "c", ID: c}, {}, {Name: "d"}, {ID: d}, {Name: "x"}, {Name: "x"},
@@ -177,8 +178,8 @@ func TestDeleteTopics(t *testing.T) {
 			t.Errorf("%d: %v, want %v", i, r[i].Err, want)
 		}
 	}
-	if len(w.image.Topics) != 2 || len(w.image.TopicsByID) != 2 || w.image.Topics["c"] == nil || w.image.Topics["d"] == nil {
-		t.Errorf("left: %v", w.image.Topics)
+	if left := w.image.Topics; !slices.Equal(left.Names(), []string{"c", "d"}) || left.ByID(r[0].ID) != nil || left.ByID(r[1].ID) != nil {
+		t.Errorf("left: %v", left.Names())
 	}
 	if r[0].Index != w.image.Index || r[1].Name != "b" {
 		t.Errorf("answers %+v", r[:2])
@@ -237,7 +238,7 @@ func TestCreatePartitions(t *testing.T) {
 				t.Errorf("%v, want %v", r.Err, c.want)
 			}
 			var got []string
-			for _, p := range w.image.Topics["t"].Partitions {
+			for _, p := range w.image.Topics.Get("t").Partitions {
 				got = append(got, fmt.Sprint(p.Replicas))
 				if p.LeaderEpoch != 0 || p.PartitionEpoch != 0 || p.Leader != p.Replicas[0] {
 					t.Errorf("new partition %s", show(p))
@@ -317,12 +318,12 @@ func TestPlacementOverTopics(t *testing.T) {
 			w.createTopics(auto("__consumer_offsets", 2, 3)) // The brokers' own count for nothing.
 		}
 		w.createTopics(auto(fmt.Sprint("t", i), 1, 3))
-		leaders = append(leaders, w.image.Topics[fmt.Sprint("t", i)].Partitions[0].Leader)
+		leaders = append(leaders, w.image.Topics.Get(fmt.Sprint("t", i)).Partitions[0].Leader)
 	}
 	if !reflect.DeepEqual(leaders, []int32{1, 2, 3, 1, 2, 3}) {
 		t.Errorf("leaders %v", leaders)
 	}
-	if own := w.image.Topics["__consumer_offsets"].Partitions; own[0].Leader != 1 || own[1].Leader != 2 {
+	if own := w.image.Topics.Get("__consumer_offsets").Partitions; own[0].Leader != 1 || own[1].Leader != 2 {
 		t.Errorf("the internal topic: %s, %s", show(own[0]), show(own[1]))
 	}
 }

@@ -239,7 +239,7 @@ func (c *cluster) oldestImage() (oldest *election.Image) {
 
 func (c *cluster) id(topic string, partition int32) log.PartitionID {
 	c.t.Helper()
-	t := c.oldestImage().Topics[topic]
+	t := c.oldestImage().Topics.Get(topic)
 	if t == nil {
 		c.t.Fatalf("no topic %s", topic)
 	}

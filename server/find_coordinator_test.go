@@ -28,7 +28,7 @@ func (c *cluster) find(groups ...string) []kmsg.FindCoordinatorResponseCoordinat
 func TestFindCoordinatorCreatesTheTopic(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, 3, nil)
-	if c.oldestImage().Topics[offsetsTopic] != nil {
+	if c.oldestImage().Topics.Get(offsetsTopic) != nil {
 		t.Error("the topic is there, and nobody has asked for it")
 	}
 	began := time.Now()
@@ -49,7 +49,7 @@ func TestFindCoordinatorDuringCreation(t *testing.T) {
 	c := newCluster(t, 2, map[string]string{"offsets.topic.replication.factor": "1"})
 	c.fabric.Delay(fabric.Controller(1), fabric.Broker(2), 200*time.Millisecond, 0)
 	c.brokers[1].AutoCreate([]string{offsetsTopic})
-	c.eventually("the topic", func() bool { return c.brokers[1].Image().Topics[offsetsTopic] != nil })
+	c.eventually("the topic", func() bool { return c.brokers[1].Image().Topics.Get(offsetsTopic) != nil })
 	for _, got := range c.find("a", "b", "c") {
 		if partition := broker.CoordinatorPartition(got.Key, 50); !slices.Contains(c.brokers[got.NodeID].Groups.Led(), partition) {
 			t.Errorf("broker %d does not coordinate %s yet", got.NodeID, got.Key)
@@ -88,7 +88,7 @@ func TestOffsetsTopicDeleted(t *testing.T) {
 		t.Errorf("fetched %d after the topic was deleted", got)
 	}
 	c.eventually("a new topic", func() bool {
-		t := c.oldestImage().Topics[offsetsTopic]
+		t := c.oldestImage().Topics.Get(offsetsTopic)
 		return t != nil && t.ID != old.Topic
 	})
 	if err := adm.CommitAllOffsets(c.ctx(), "g", o); err != nil {

@@ -25,7 +25,7 @@ func TestCreatedTopicServesAtOnce(t *testing.T) {
 	c := newCluster(t, 3, nil)
 	c.createTopic("orders", 6, 3, nil)
 	for id, b := range c.brokers {
-		if b.Image().Topics["orders"] == nil {
+		if b.Image().Topics.Get("orders") == nil {
 			t.Errorf("broker %d does not know the topic", id)
 		}
 	}

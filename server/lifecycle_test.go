@@ -59,7 +59,7 @@ func TestStrayPartitionsAreDeleted(t *testing.T) {
 	c.deleteTopic("t")
 	b := c.start(2)
 	c.ready(2)
-	c.eventually("the deletion", func() bool { return b.Image().Topics["t"] == nil })
+	c.eventually("the deletion", func() bool { return b.Image().Topics.Get("t") == nil })
 	if r := b.Replicas.Replica(id); r != nil {
 		t.Error("a replica of a deleted topic")
 	}

@@ -25,7 +25,7 @@ func (c *cluster) reassigned(adm *kadm.Client, to ...int32) {
 	noError(c.t, "reassign", r["orders"][0].Err)
 	c.eventually(fmt.Sprintf("replicas %v", to), func() bool {
 		for _, b := range c.brokers {
-			if p := b.Image().Topics["orders"].Partitions[0]; !slices.Equal(p.Replicas, to) || len(p.ISR) != len(to) {
+			if p := b.Image().Topics.Get("orders").Partitions[0]; !slices.Equal(p.Replicas, to) || len(p.ISR) != len(to) {
 				return false
 			}
 		}
@@ -61,12 +61,12 @@ func TestReassignment(t *testing.T) {
 		c.eventually("another record", func() bool { return sent.Load() > before })
 	}
 	more()
-	epoch := c.oldestImage().Topics["orders"].Partitions[0].LeaderEpoch
+	epoch := c.oldestImage().Topics.Get("orders").Partitions[0].LeaderEpoch
 	c.reassigned(adm, 2, 3)
-	if p := c.oldestImage().Topics["orders"].Partitions[0]; p.Leader != 2 || p.LeaderEpoch != epoch+1 {
+	if p := c.oldestImage().Topics.Get("orders").Partitions[0]; p.Leader != 2 || p.LeaderEpoch != epoch+1 {
 		t.Errorf("after a move away from the leader: %+v, the epoch was %d", *p, epoch)
 	}
-	if p := c.oldestImage().Topics["orders"].Partitions[0]; p.Reassigning() {
+	if p := c.oldestImage().Topics.Get("orders").Partitions[0]; p.Reassigning() {
 		t.Errorf("it has ended, and is still in progress: %+v", *p)
 	}
 	listed, err := adm.ListPartitionReassignments(c.ctx(), nil)
@@ -134,7 +134,7 @@ func TestReassignmentList(t *testing.T) {
 	if got := list(); got != "" {
 		t.Errorf("after it was cancelled: %s", got)
 	}
-	p := c.oldestImage().Topics["orders"].Partitions[0]
+	p := c.oldestImage().Topics.Get("orders").Partitions[0]
 	replicas := slices.Sorted(slices.Values(p.Replicas))
 	if !slices.Equal(replicas, []int32{1, 2}) {
 		t.Errorf("after it was cancelled: %+v", *p)

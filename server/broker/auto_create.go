@@ -88,7 +88,7 @@ func (b *Broker) warnNotCreated(r election.CreateTopicResult) {
 func (b *Broker) AwaitTopic(ctx context.Context, name string) *election.Image {
 	ctx, cancel := context.WithTimeout(ctx, CreateWithin)
 	defer cancel()
-	if b.Image().Topics[name] == nil {
+	if b.Image().Topics.Get(name) == nil {
 		b.createTopics(ctx, []string{name})
 	}
 	if serve := b.newTopics.served(name); serve != nil {
@@ -103,7 +103,7 @@ func (b *Broker) AwaitTopic(ctx context.Context, name string) *election.Image {
 // noteNewTopics lets AwaitTopic wait for the leaders of internal topics that m adds.
 func (b *Broker) noteNewTopics(old, m *election.Image) {
 	for _, name := range []string{ConsumerOffsets, ShareGroupState, TransactionState} {
-		if old == nil || old.Topics[name] != nil || m.Topics[name] == nil {
+		if old == nil || old.Topics.Get(name) != nil || m.Topics.Get(name) == nil {
 			continue
 		}
 		serve := make(chan struct{})

@@ -85,7 +85,7 @@ func (b *Broker) eachReplica(f func(*replication.Replica, *TopicSettings) error)
 		return
 	}
 	for _, r := range b.Replicas.Replicas() {
-		t := m.TopicsByID[r.ID().Topic]
+		t := m.Topics.ByID(r.ID().Topic)
 		if t == nil {
 			continue
 		}

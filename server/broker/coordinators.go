@@ -80,8 +80,8 @@ func CoordinatorPartition(key string, partitions int32) int32 {
 // partitionFor is [CoordinatorPartition] for a topic that has the given number of
 // partitions if it does not exist yet.
 func (b *Broker) partitionFor(topic, key string, partitions int32) int32 {
-	if m := b.Image(); m != nil && m.Topics[topic] != nil {
-		partitions = int32(len(m.Topics[topic].Partitions))
+	if m := b.Image(); m != nil && m.Topics.Get(topic) != nil {
+		partitions = int32(len(m.Topics.Get(topic).Partitions))
 	}
 	return CoordinatorPartition(key, partitions)
 }
@@ -126,9 +126,9 @@ func (b *Broker) coordinateTopic(
 	rt.Update(m) // first: new shards read it
 	var was *election.Topic
 	if old != nil {
-		was = old.Topics[name]
+		was = old.Topics.Get(name)
 	}
-	now := m.Topics[name]
+	now := m.Topics.Get(name)
 	if was != nil && (now == nil || now.ID != was.ID) {
 		for n := range was.Partitions {
 			rt.Resign(int32(n), math.MaxInt32)
@@ -155,7 +155,7 @@ func (b *Broker) coordinateTopic(
 // MaxMessageBytes returns max.message.bytes of a topic.
 func (b *Broker) MaxMessageBytes(id log.TopicID) int {
 	m := b.Image()
-	if t := m.TopicsByID[id]; t != nil {
+	if t := m.Topics.ByID(id); t != nil {
 		return b.TopicSettings(m, t).Rules.MaxMessageBytes
 	}
 	return math.MaxInt32

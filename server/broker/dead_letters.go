@@ -53,14 +53,14 @@ func (b *Broker) openQueue(ctx context.Context, name string) (partitions int32, 
 	if prefix, _ := v.Value("errors.deadletterqueue.topic.name.prefix"); !strings.HasPrefix(name, prefix) {
 		return 0, fmt.Errorf("%w: its name does not begin with %s", errQueue, prefix)
 	}
-	if b.Image().Topics[name] == nil && v.Bool("errors.deadletterqueue.auto.create.topics.enable") {
+	if b.Image().Topics.Get(name) == nil && v.Bool("errors.deadletterqueue.auto.create.topics.enable") {
 		b.CreateMissing(ctx, election.NewTopic{
 			Name: name, Partitions: -1, ReplicationFactor: -1,
 			Configs: map[string]string{queueAllowed: "true", "message.timestamp.type": "CreateTime"},
 		})
 	}
 	m := b.Image()
-	t := m.Topics[name]
+	t := m.Topics.Get(name)
 	switch {
 	case t == nil:
 		return 0, fmt.Errorf("%w: the topic does not exist", errQueue)

@@ -16,7 +16,7 @@ import (
 // Errors are those of ReplicaManager.getPartitionOrError; the topic is nil if the partition
 // is unknown.
 func (b *Broker) Partition(m *election.Image, topic string, partition int32) (*election.Topic, *replication.Replica, error) {
-	t := m.Topics[topic]
+	t := m.Topics.Get(topic)
 	if t == nil || partition < 0 || int(partition) >= len(t.Partitions) {
 		return nil, nil, kerr.UnknownTopicOrPartition
 	}

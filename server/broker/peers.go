@@ -67,7 +67,7 @@ func leaderOf(m *election.Image, topic string, partition int32) int32 {
 
 // FindPartition returns a partition by the name of its topic, or nil.
 func FindPartition(m *election.Image, topic string, partition int32) *election.Partition {
-	t := m.Topics[topic]
+	t := m.Topics.Get(topic)
 	if t == nil || partition < 0 || int(partition) >= len(t.Partitions) {
 		return nil
 	}

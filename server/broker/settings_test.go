@@ -35,24 +35,24 @@ func TestThrottledReplicas(t *testing.T) {
 func TestSettingsBelongToTheirImage(t *testing.T) {
 	t.Parallel()
 	topic := &election.Topic{}
-	topics := map[log.TopicID]*election.Topic{topic.ID: topic}
+	topics := election.Topics{}.With(topic)
 	raised := map[string]string{"min.insync.replicas": "2"}
 	for level, next := range map[string]*election.Image{
-		"cluster": {TopicsByID: topics, ClusterConfigs: raised},
-		"broker":  {TopicsByID: topics, BrokerConfigs: map[int32]map[string]string{0: raised}},
-		"topic":   {TopicsByID: map[log.TopicID]*election.Topic{topic.ID: {Configs: raised}}},
+		"cluster": {Topics: topics, ClusterConfigs: raised},
+		"broker":  {Topics: topics, BrokerConfigs: map[int32]map[string]string{0: raised}},
+		"topic":   {Topics: topics.With(&election.Topic{Configs: raised})},
 	} {
-		b, old := &Broker{}, &election.Image{TopicsByID: topics}
+		b, old := &Broker{}, &election.Image{Topics: topics}
 		check := func(when string) {
 			before := b.TopicSettings(old, topic).replication.MinInsyncReplicas
-			after := b.TopicSettings(next, next.TopicsByID[topic.ID]).replication.MinInsyncReplicas
+			after := b.TopicSettings(next, next.Topics.ByID(topic.ID)).replication.MinInsyncReplicas
 			if before != 1 || after != 2 {
 				t.Errorf("%s a change for the %s, the images have the minimums %d and %d, want 1 and 2", when, level, before, after)
 			}
 		}
-		b.settings.Store(b.deriveSettings(nil, old, true))
+		b.settings.Store(b.deriveSettings(old, true))
 		check("during")
-		b.settings.Store(b.deriveSettings(old, next, level != "topic"))
+		b.settings.Store(b.deriveSettings(next, level != "topic"))
 		check("after")
 	}
 }

@@ -27,7 +27,7 @@ func starts(r *run) {
 }
 
 func leaderChanges(r *run) {
-	r.start(1, []int32{0, 1, 2})
+	r.startPlain()
 	r.measure("move the leader, and produce", func() {
 		for i := range int32(r.batches) {
 			r.c.MoveLeader(topic, 0, (i+1)%3)
@@ -37,7 +37,7 @@ func leaderChanges(r *run) {
 }
 
 func manyTopics(r *run) {
-	r.start(1, []int32{0})
+	r.startPlain()
 	r.measure("create topics", func() {
 		for i := range r.batches {
 			r.c.CreateTopic(fmt.Sprint("orders.", i), 1)
@@ -51,7 +51,7 @@ func manyTopics(r *run) {
 }
 
 func manyACLs(r *run) {
-	r.start(1, []int32{0}, minikafka.Config("authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer"),
+	r.startPlain(minikafka.Config("authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer"),
 		minikafka.Config("allow.everyone.if.no.acl.found", "true"))
 	conn := r.dialLeader()
 	r.measure("create ACLs", func() {
@@ -76,25 +76,48 @@ func manyACLs(r *run) {
 	})
 }
 
-// sharedCluster runs tests that each have a topic, a producer and a committed offset of their own.
+// sharedCluster measures the checks of 40 tests on a new cluster, and of 40 more after many others. Each test has a topic,
+// a producer and a committed offset of its own.
 func sharedCluster(r *run) {
-	r.start(1, []int32{0})
+	r.startPlain()
 	cl := r.client()
 	defer cl.Close()
-	r.measure("tests with Sent and RequireNoLoss", func() {
-		for i := range r.batches {
-			name := fmt.Sprint("orders.", i)
-			test := &quietTest{TB: r.t}
-			c := minikafka.Use(test, r.c.Unchecked(), minikafka.RequireNoLoss())
-			c.CreateTopic(name, 1)
-			r.produceOne(c.WaitLeader(name, 0), name, int64(i))
-			c.Sent(name, "a book", nil)
-			response, err := offsetCommit("readers-of-"+name, name, 1).RequestWith(r.t.Context(), cl)
-			check(err)
-			checkCode(response.Topics[0].Partitions[0].ErrorCode)
-			test.end()
+	var tests int64
+	body := func() (name string) {
+		tests++
+		name = fmt.Sprint("orders.", tests)
+		r.c.CreateTopic(name, 1)
+		r.produceOne(r.c.WaitLeader(name, 0), name, tests)
+		response, err := offsetCommit("readers-of-"+name, name, 1).RequestWith(r.t.Context(), cl)
+		check(err)
+		checkCode(response.Topics[0].Partitions[0].ErrorCode)
+		return name
+	}
+	for _, phase := range []struct {
+		name    string
+		earlier int
+	}{{"checks of the first tests", 1}, {"checks of the last tests", r.batches}} {
+		all := &quietTest{TB: r.t} // One check for all of them saves time.
+		minikafka.Use(all, r.c.Unchecked(), minikafka.RequireNoLoss())
+		for range phase.earlier {
+			body()
 		}
-	})
+		all.end()
+		r.measure(phase.name, func() {
+			for range 40 {
+				test := &quietTest{TB: r.t}
+				c := minikafka.Use(test, r.c.Unchecked(), minikafka.RequireNoLoss())
+				r.exclude(func() { c.Sent(body(), "a book", nil) })
+				test.end()
+			}
+		})
+	}
+}
+
+// startPlain starts three brokers with their default timers.
+func (r *run) startPlain(options ...minikafka.Option) {
+	r.c = minikafka.Start(r.t, append(options,
+		minikafka.Brokers(3), minikafka.Topic(topic, 1), minikafka.WaitTimeout(waitLimit), minikafka.LogLevel(slog.LevelError))...)
 }
 
 // quietTest is a test without a line in the output.

@@ -36,6 +36,7 @@ type run struct {
 	partitions  int
 	producerIDs int64 // how many have been used
 	costs       []cost
+	excluded    cost // from the operation that is being measured
 }
 
 // check panics, because it is also called outside the test's goroutine.

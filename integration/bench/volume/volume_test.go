@@ -67,7 +67,7 @@ func TestVolume(t *testing.T) {
 		{"leaders", leaderChanges, 200},
 		{"topics", manyTopics, 200},
 		{"acls", manyACLs, 500},
-		{"shared", sharedCluster, 200},
+		{"shared", sharedCluster, 500},
 	} {
 		t.Run("history/"+scenario.name, func(t *testing.T) { compare(t, run{shape: shape{batches: scenario.steps}}, scenario.play) })
 	}
@@ -115,11 +115,21 @@ func (r *run) measure(operation string, f func()) cost {
 		defer pprof.StopCPUProfile()
 	}
 	c := cost{operation: operation}
+	r.excluded = cost{}
 	before := cputime.Used()
 	c.allocatedMB = float64(allocated.Bytes(func() { c.heapMB = heapGrowthMB(f) })) / 1e6
 	c.cpuMs = (cputime.Used() - before).Seconds() * 1000
+	c.cpuMs -= r.excluded.cpuMs
+	c.allocatedMB -= r.excluded.allocatedMB
 	r.costs = append(r.costs, c)
 	return c
+}
+
+// exclude runs a part of a measured operation that does not count.
+func (r *run) exclude(f func()) {
+	before := cputime.Used()
+	r.excluded.allocatedMB += float64(allocated.Bytes(f)) / 1e6
+	r.excluded.cpuMs += (cputime.Used() - before).Seconds() * 1000
 }
 
 // heapGrowthMB samples what the garbage collector has found alive while f runs.

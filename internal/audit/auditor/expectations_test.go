@@ -52,7 +52,7 @@ func TestExpectationBeginsInTheLogOfTheLatestLeader(t *testing.T) {
 				lookups++
 				return stored
 			})
-			if got := fromNow(Expectation{}).start.ends[s.id].offset; got != stored.LogEndOffset() || lookups != 1 {
+			if got := fromNow(Expectation{}).start.end(s.id).offset; got != stored.LogEndOffset() || lookups != 1 {
 				t.Errorf("the expectation begins at offset %d after %d lookups, want %d after one", got, lookups, stored.LogEndOffset())
 			}
 		}

@@ -39,7 +39,7 @@ func (l *Ledger) settle() {
 	j.detachBefore(oldest[len(oldest)-1])
 	l.limitWatched()
 	isSettled := func(a *attempt) bool { return !a.hasBatch() }
-	for a := range editing(slices.Values(j.attempts), isSettled) {
+	for a := range l.editing(slices.Values(j.attempts), isSettled) {
 		l.trim(a)
 	}
 	j.attempts = slices.DeleteFunc(j.attempts, func(a *attempt) bool { return a.state == forgotten })

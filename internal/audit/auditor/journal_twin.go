@@ -153,11 +153,11 @@ func lackingNote(small, large *audit.Report) string {
 // otherTotal says where the numbers of acknowledged records differ, or returns "". An unnoticed resend counts twice.
 func otherTotal(small, large *audit.Report) string {
 	surplus := map[string]int64{}
-	for from, n := range small.Basis.Totals {
-		surplus[from.Topic] += n
+	for _, total := range small.Basis.Totals.BySource() {
+		surplus[total.Topic] += total.Count
 	}
-	for from, n := range large.Basis.Totals {
-		surplus[from.Topic] -= n
+	for _, total := range large.Basis.Totals.BySource() {
+		surplus[total.Topic] -= total.Count
 	}
 	for topic, n := range surplus {
 		if n != 0 && !omitsKind(small, audit.Duplicated, topic) {

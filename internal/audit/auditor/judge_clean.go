@@ -2,6 +2,7 @@ package auditor
 
 import (
 	"iter"
+	"maps"
 	"slices"
 
 	"github.com/minikafka/minikafka/log"
@@ -12,7 +13,7 @@ import (
 // same result, so it skips the topic. No finding is cached: a topic that has one is judged each time.
 //
 // Code that changes evidence gets its partition from [Ledger.edit], as all lookups for a request do, and earlier attempts
-// from [editing]. An event that can change any log or committed offset, such as a crash, must call [Ledger.touchAll]. A rule whose
+// from [Ledger.editing]. An event that can change any log or committed offset, such as a crash, must call [Ledger.touchAll]. A rule whose
 // result can change while the evidence stays sets [partitionEvidence.provisional]. The twin skips nothing, and so checks all three.
 // Code that only forgets evidence needs none of them, because a clean topic was judged with all of it.
 
@@ -27,19 +28,24 @@ type skipping interface {
 func (l *Ledger) edit(id log.PartitionID) *partitionLedger {
 	p := l.partitions[id]
 	if p != nil {
-		p.changes++
+		l.touch(p)
 	}
 	return p
 }
 
+func (l *Ledger) touch(p *partitionLedger) {
+	p.changes++
+	l.index.edited[p.id.Topic] = true
+}
+
 // editing is [Ledger.edit] for those of some attempts that match. The partitions of the others stay clean.
-func editing(attempts iter.Seq[*attempt], matches func(*attempt) bool) iter.Seq[*attempt] {
+func (l *Ledger) editing(attempts iter.Seq[*attempt], matches func(*attempt) bool) iter.Seq[*attempt] {
 	return func(yield func(*attempt) bool) {
 		for a := range attempts {
 			if !matches(a) {
 				continue
 			}
-			a.partition.changes++
+			l.touch(a.partition)
 			if !yield(a) {
 				return
 			}
@@ -52,21 +58,57 @@ func (l *Ledger) touchAll() { l.changes++ }
 // version grows with each change that can concern all partitions. It is never 0. The caller holds mu.
 func (l *Ledger) version() int64 { return 1 + l.changes + l.interference.Count() }
 
+// topicIndex saves a report the look at each clean topic. While the ledger has this version, each topic is in one of the maps.
+type topicIndex struct {
+	version int64
+	edited  map[log.TopicID]bool            // those that may not be clean
+	others  map[string]map[log.TopicID]bool // by name, for expectations
+}
+
 // topicsToJudge returns the part of [Ledger.byTopic] that is not clean, or has expectations. The caller holds mu.
 func (l *Ledger) topicsToJudge(expected []Expectation) map[log.TopicID][]*partitionLedger {
+	s, version := &l.index, l.version()
+	if s.version != version {
+		s.version = version
+		s.others = map[string]map[log.TopicID]bool{}
+		for id := range l.byTopic {
+			s.edited[id] = true
+		}
+	}
 	isExpected := map[string]bool{}
 	for _, x := range slices.Concat(l.expected, expected) {
 		isExpected[x.Topic] = true
+		maps.Copy(s.edited, s.others[x.Topic])
 	}
-	version := l.version()
 	isDue := func(p *partitionLedger) bool { return p.cleanAt != version+p.changes || isExpected[p.topic] }
-	topics := map[log.TopicID][]*partitionLedger{}
-	for id, partitions := range l.byTopic {
-		if slices.ContainsFunc(partitions, isDue) {
-			topics[id] = partitions
+	topics, due := map[log.TopicID][]*partitionLedger{}, map[log.TopicID]bool{}
+	for id := range s.edited {
+		if slices.ContainsFunc(l.byTopic[id], isDue) {
+			topics[id] = l.byTopic[id]
+			due[id] = true
+			continue
+		}
+		for _, p := range l.byTopic[id] {
+			s.addOther(p)
 		}
 	}
+	s.edited = due // A map that was large once stays slow.
 	return topics
+}
+
+func (s *topicIndex) addOther(p *partitionLedger) {
+	if s.others[p.topic] == nil {
+		s.others[p.topic] = map[log.TopicID]bool{}
+	}
+	s.others[p.topic][p.id.Topic] = true
+}
+
+func (s *topicIndex) forget(p *partitionLedger) {
+	delete(s.edited, p.id.Topic)
+	delete(s.others[p.topic], p.id.Topic)
+	if len(s.others[p.topic]) == 0 {
+		delete(s.others, p.topic)
+	}
 }
 
 // mayChange reports whether the verdict on a partition can change without an edit. The caller holds mu.

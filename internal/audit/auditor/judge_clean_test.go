@@ -6,6 +6,7 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"github.com/minikafka/minikafka/internal/testkit/allocated"
 	"github.com/minikafka/minikafka/internal/testkit/seed"
 	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/server/audit"
@@ -66,10 +67,37 @@ func TestOnlyChangedTopicsAreRead(t *testing.T) {
 		s.doAll("send a, send b topic=1")
 		wantScans("the first records", 2)
 		wantScans("a report", 0)
+		if n := len(s.ledger.index.edited); n > 0 {
+			t.Errorf("the next report looks at %d clean topics", n)
+		}
 		s.do("send c topic=1")
 		wantScans("another record", 1)
 		s.ledger.NodeChanged(1, Running)
 		wantScans("a restart", 2)
+	})
+}
+
+// The checks of a test on a shared cluster make reports, limit them to its topic, and note where the logs end.
+func TestEarlierTopicsCostNoMemory(t *testing.T) { // It is not parallel, because it counts the allocations of the process.
+	withScene(t, func(s *scene) {
+		l, logs, stored := s.ledger, sharedHistory{s.history}, replicaOf(t, "a=1")
+		l.twin = nil
+		checks := func() {
+			l.FromNow(func(int32, string, int32) *log.Partition { return stored })
+			l.Report(logs).Only("orders")
+		}
+		costWith := func(topics int) int64 {
+			for i := len(l.byTopic); i < topics; i++ {
+				p := l.partition(fmt.Sprint("orders-", i), log.PartitionID{Topic: log.TopicID{9, byte(i), byte(i >> 8)}})
+				p.cleanAt = l.version() + p.changes
+				l.count(p, &audit.Producer{ClientID: "shop"}, 1)
+			}
+			checks()
+			return allocated.Bytes(checks)
+		}
+		if few, many := costWith(10), costWith(2000); many > 2*few {
+			t.Errorf("the checks allocate %d bytes after 10 topics, but %d after 2,000", few, many)
+		}
 	})
 }
 
@@ -91,7 +119,7 @@ func (h *history) stopBroker() {
 
 // verdictOf returns the totals, notes and findings of a report, in an order that does not depend on maps.
 func verdictOf(r *audit.Report) []string {
-	lines := append([]string{fmt.Sprint(r.Basis.Totals)}, r.Limits...)
+	lines := append([]string{fmt.Sprint(r.Basis.Totals.BySource())}, r.Limits...)
 	for _, f := range r.Findings {
 		lines = append(lines, fmt.Sprintln(f.Kind, f.Topic, f.Partition, f.Group, f.First, f.Last, f.Count, f.Cause, f.Remedy))
 	}

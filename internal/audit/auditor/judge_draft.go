@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/minikafka/minikafka/internal/audit/basis"
+	"github.com/minikafka/minikafka/internal/base/lists"
 	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/server/audit"
 )
@@ -23,6 +24,8 @@ type draft struct {
 	textRoom int
 	// repeats has the topics in which a verdict may depend on an application's habit of sending equal records.
 	repeats map[string]bool
+	// uncounted are acknowledged records that the totals lack, because a map is cheaper to change. See [draft.updateTotals].
+	uncounted map[basis.Source]int64
 }
 
 func newDraft() *draft {
@@ -30,10 +33,11 @@ func newDraft() *draft {
 		Report: &audit.Report{
 			Findings: []audit.Finding{},
 			Basis: basis.Report[audit.Finding]{
-				Totals: map[basis.Source]int64{}, Expected: map[string]int64{}, Expired: map[string]bool{}, Sent: map[string]basis.SendTotal{},
+				Totals: &basis.Totals{}, Expected: map[string]int64{}, Expired: map[string]bool{}, Sent: map[string]basis.SendTotal{},
 			},
 		},
 		index: map[findingKey]int{}, failedIndex: map[findingKey]int{}, blamed: map[int64]audit.Event{}, repeats: map[string]bool{},
+		uncounted: map[basis.Source]int64{},
 	}
 }
 
@@ -50,7 +54,8 @@ func (d *draft) clone() *draft {
 	}
 	maps.Copy(c.Basis.Expired, d.Basis.Expired)
 	maps.Copy(c.repeats, d.repeats)
-	c.Basis.Totals = maps.Clone(d.Basis.Totals)
+	d.updateTotals()
+	c.Basis.Totals = d.Basis.Totals
 	maps.Copy(c.blamed, d.blamed)
 	return c
 }
@@ -93,9 +98,16 @@ type findingKey struct {
 	producer                    audit.Producer
 }
 
+func (d *draft) updateTotals() {
+	for from, n := range d.uncounted {
+		d.Basis.Totals = d.Basis.Totals.Plus(from, n)
+	}
+	d.uncounted = map[basis.Source]int64{}
+}
+
 func (d *draft) count(o occurrence, acknowledged int64) {
 	o.partition.provisional = true // Each report must correct its totals again.
-	d.Basis.Totals[sourceOf(o.partition.topic, o.producer)] += acknowledged
+	d.uncounted[sourceOf(o.partition.topic, o.producer)] += acknowledged
 }
 
 // add adds a finding, or its records to one with the same cause. It returns the sum, which is valid until the next call.
@@ -202,11 +214,13 @@ func (d *draft) finish() *audit.Report {
 	complete(d.Findings)
 	complete(d.Basis.FailedSends)
 	// The timeline is bounded, so it may have dropped events that findings blame. Only those are added again.
-	for _, e := range d.Timeline {
-		delete(d.blamed, e.Seq)
+	bySeq := func(a, b audit.Event) int { return cmp.Compare(a.Seq, b.Seq) }
+	for _, e := range lists.ByKey(d.blamed) {
+		if i, isKept := slices.BinarySearchFunc(d.Timeline, e, bySeq); !isKept {
+			d.Timeline = slices.Insert(d.Timeline, i, e)
+		}
 	}
-	d.Timeline = slices.AppendSeq(d.Timeline, maps.Values(d.blamed))
-	slices.SortFunc(d.Timeline, func(a, b audit.Event) int { return cmp.Compare(a.Seq, b.Seq) })
+	d.updateTotals()
 	d.Recount()
 	return d.Report
 }

@@ -2,6 +2,7 @@ package auditor
 
 import (
 	"bytes"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"maps"
@@ -9,6 +10,7 @@ import (
 	"time"
 
 	"github.com/minikafka/minikafka/internal/audit/sent"
+	"github.com/minikafka/minikafka/internal/base/immutable"
 	"github.com/minikafka/minikafka/internal/base/lists"
 	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/server/audit"
@@ -37,13 +39,23 @@ type Expectation struct {
 // expectationStart is the moment from which on records count for an expectation.
 type expectationStart struct {
 	at time.Time
-	// ends has the leader epochs too, because a truncated log uses its offsets again.
-	ends map[log.PartitionID]position
+	// ends has positions by [endKey]. They have the leader epochs too, because a truncated log uses its offsets again.
+	ends immutable.Map
+}
+
+// end returns where a partition ended at the start.
+func (s expectationStart) end(id log.PartitionID) position {
+	end, _ := s.ends.Get(endKey(id)).(position)
+	return end
+}
+
+func endKey(id log.PartitionID) string {
+	return string(binary.BigEndian.AppendUint32(id.Topic[:], uint32(id.Partition)))
 }
 
 // precedes reports whether a record was stored after the start.
 func (s expectationStart) precedes(id log.PartitionID, record position) bool {
-	end := s.ends[id]
+	end := s.end(id)
 	return record.epoch > end.epoch || record.offset >= end.offset
 }
 
@@ -170,7 +182,7 @@ func (t *tally) surplus(e *evidence) int64 {
 		if f.Topic != e.name || p == nil {
 			continue
 		}
-		end := t.start.ends[p.id].offset
+		end := t.start.end(p.id).offset
 		old := f.Count
 		if f.Last >= end {
 			old = int64(len(slices.DeleteFunc(slices.Clone(f.All), func(r audit.Record) bool { return r.Offset >= end })))
@@ -188,7 +200,7 @@ func (t *tally) surplus(e *evidence) int64 {
 func (t *tally) count(e *evidence, p *partitionEvidence) (whole bool) {
 	e.read(p, time.UnixMilli(0), t.see)
 	stored := p.storedAttempts()
-	whole = p.readFrom <= t.start.ends[p.id].offset || (p.forgotAt.IsZero() && !p.shared)
+	whole = p.readFrom <= t.start.end(p.id).offset || (p.forgotAt.IsZero() && !p.shared)
 	for _, a := range p.attempts {
 		if stored[a.first] == a && !a.uncommitted && a.hasBatch() {
 			t.see(a)

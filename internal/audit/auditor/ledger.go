@@ -3,15 +3,20 @@ package auditor
 import (
 	"fmt"
 	"hash/maphash"
+	"math"
 	"os"
+	"slices"
+	"sort"
 	"sync"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/minikafka/minikafka/internal/audit/basis"
 	"github.com/minikafka/minikafka/internal/audit/interference"
 	"github.com/minikafka/minikafka/internal/audit/lag"
 	"github.com/minikafka/minikafka/internal/audit/sent"
+	"github.com/minikafka/minikafka/internal/base/immutable"
 	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/server/audit"
 )
@@ -37,6 +42,9 @@ type Ledger struct {
 	partitions   map[log.PartitionID]*partitionLedger
 	topics       map[string]log.TopicID // the newest of each name
 	byTopic      map[log.TopicID][]*partitionLedger
+	sources      map[basis.Source]bool // those that have a total
+	index        topicIndex
+	ends         immutable.Map          // the position of each partition that [Ledger.FromNow] has noted
 	unknown      int                    // how many of the partitions do not exist
 	deleted      []log.TopicID          // the oldest first
 	closedTopics map[string]time.Time   // by name, when a deleted topic got the last record that is forgotten
@@ -87,6 +95,7 @@ func newLedger(limits bounds, interfered *interference.Record) *Ledger {
 		calls: map[string][]*sent.Calls{}, conns: map[connectionKey]*connection{}, libraries: map[string]greeting{},
 		inherited: map[log.PartitionID]int64{}, clients: map[string]*client{},
 		byTopic: map[log.TopicID][]*partitionLedger{}, closedTopics: map[string]time.Time{}, closedIDs: map[log.TopicID]string{}, streams: map[string]map[string]*stream{},
+		sources: map[basis.Source]bool{}, index: topicIndex{edited: map[log.TopicID]bool{}},
 		bounds: limits, settled: newDraft(),
 	}
 }
@@ -225,19 +234,25 @@ type History struct {
 // epochEnd returns the first offset from which on the log does not have what the leader of an
 // epoch has written. Below the log start everything counts as present: it was deleted.
 func (h *History) epochEnd(epoch int32) int64 {
-	if len(h.Epochs) > 0 && epoch < h.Epochs[0].Epoch {
-		return max(h.Start, h.Epochs[0].Offset)
+	later := sort.Search(len(h.Epochs), func(i int) bool { return h.Epochs[i].Epoch > epoch })
+	isLacking := later > 0 && h.Epochs[later-1].Epoch != epoch
+	switch {
+	case isLacking || len(h.Epochs) == 0:
+		return h.Start
+	case later < len(h.Epochs):
+		return max(h.Start, h.Epochs[later].Offset)
+	default:
+		return max(h.Start, h.End)
 	}
-	for i, e := range h.Epochs {
-		switch {
-		case e.Epoch != epoch:
-		case i+1 < len(h.Epochs):
-			return max(h.Start, h.Epochs[i+1].Offset)
-		default:
-			return max(h.Start, h.End)
-		}
+}
+
+// agreesBelow returns an epoch below which [History.epochEnd] is the same for an earlier log.
+func (h *History) agreesBelow(earlier *History) int32 {
+	n := len(earlier.Epochs)
+	if n == 0 || n > len(h.Epochs) || h.Start != earlier.Start || !slices.Equal(h.Epochs[:n], earlier.Epochs) {
+		return math.MinInt32
 	}
-	return h.Start
+	return earlier.Epochs[n-1].Epoch
 }
 
 // Lead records a new leader. It must be called before the leader serves clients.

@@ -64,6 +64,7 @@ type partitionLedger struct {
 	// leaderLog is the log that [Ledger.FromNow] has found when that sum was leaderLogAt, or nil.
 	leaderLog   *log.Partition
 	leaderLogAt int64
+	notedEnd    position // as in [Ledger.ends]
 }
 
 // loss is a range that is in the log no more.
@@ -183,7 +184,11 @@ func (p *partitionLedger) hasAcknowledged(a *attempt) bool {
 // that has it. Groups can go back, and read the records that get the lost offsets next.
 func (p *partitionLedger) changeLeader(l *Ledger, next Leadership) {
 	h := &next.Log
+	unchanged := h.agreesBelow(&p.leader.Log)
 	for epoch, old := range p.epochEnds {
+		if epoch < unchanged {
+			continue
+		}
 		now := h.epochEnd(epoch)
 		// A higher end counts only if the log really has the epoch, and not because its start has moved.
 		inLog := now > h.Start && epoch >= h.Epochs[0].Epoch
@@ -215,12 +220,14 @@ func (p *partitionLedger) epochEnd(epoch int32) int64 {
 // check compares the ledger with the log of a new leader, which follows that of the previous epoch.
 func (p *partitionLedger) check(l *Ledger, previous int32) {
 	acked := p.resolveDoubtful(l, previous)
-	p.acked = nil
-	for _, r := range acked {
-		kept, gone := r.cut(p.epochEnd(r.epoch))
-		p.acked = appendRanges(p.acked, kept)
-		p.addLoss(gone)
+	for i := range acked {
+		if end := p.epochEnd(acked[i].epoch); end <= acked[i].last {
+			kept, gone := acked[i].cut(end)
+			acked[i] = kept
+			p.addLoss(gone)
+		}
 	}
+	p.acked = slices.DeleteFunc(acked, offsetRange.empty)
 	lost := p.lost
 	p.lost = nil
 	for _, x := range lost {

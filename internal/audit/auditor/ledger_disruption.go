@@ -72,7 +72,7 @@ func (l *Ledger) disrupt(c *client, began, noticed time.Time) {
 	}
 	c.noticed = noticed
 	isOfClient := func(a *attempt) bool { return a.client == c }
-	for a := range editing(l.journal.since(c.disrupted.extend(from, l.now)), isOfClient) {
+	for a := range l.editing(l.journal.since(c.disrupted.extend(from, l.now)), isOfClient) {
 		a.markDisrupted(later(noticed, a.arrivedAt))
 	}
 }

@@ -13,64 +13,62 @@ func (l *Ledger) FromNow(replica func(broker int32, topic string, partition int3
 		return nil
 	}
 	start := expectationStart{at: time.Now()}
-	known := l.knownEnds()
-	start.ends = make(map[log.PartitionID]position, len(known))
-	for _, end := range known {
-		if end.log == nil {
-			end = l.findLog(end, replica)
-		}
-		if end.log != nil {
-			end.offset = end.log.LogEndOffset()
-		}
-		start.ends[end.id] = end.position
+	for _, id := range l.noteKnownEnds() {
+		l.findLog(id, replica)
 	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	start.ends = l.ends
 	return func(x Expectation) Expectation {
 		x.start = start
 		return x
 	}
 }
 
-// knownEnd is where a partition ends, as far as the ledger knows.
-type knownEnd struct {
-	position
-	id  log.PartitionID
-	log *log.Partition // of its leader, or nil
-}
-
-// knownEnds returns those of all partitions. An untouched one still has the log that was found before. That saves each test
-// of a large suite thousands of lookups.
-func (l *Ledger) knownEnds() []knownEnd {
+// noteKnownEnds notes the ends of untouched partitions, which still have the log that was found before. That saves each test
+// of a large suite thousands of lookups. It returns the other partitions.
+func (l *Ledger) noteKnownEnds() (others []log.PartitionID) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	version := l.version()
-	ends := make([]knownEnd, 0, len(l.partitions))
 	for id, p := range l.partitions {
-		if p.leaderLogAt != version+p.changes {
-			p.leaderLog = nil
+		if p.leaderLog != nil && p.leaderLogAt == version+p.changes {
+			l.noteEnd(p, p.leader.Epoch, p.leaderLog)
+		} else {
+			others = append(others, id)
 		}
-		ends = append(ends, knownEnd{position{p.leader.Epoch, p.end}, id, p.leaderLog})
 	}
-	return ends
+	return others
 }
 
-// findLog adds the log of a partition's leader to its end, and remembers that log.
-func (l *Ledger) findLog(end knownEnd, replica func(broker int32, topic string, partition int32) *log.Partition) knownEnd {
-	l.mu.Lock()
-	p := l.partitions[end.id]
-	if p == nil || l.topics[p.topic] != end.id.Topic {
-		l.mu.Unlock()
-		return end // Its name may belong to a newer topic.
-	}
-	leader := p.leader
-	version := l.version() + p.changes
-	end.position = position{leader.Epoch, p.end}
-	l.mu.Unlock()
-
-	end.log = replica(leader.Broker, leader.Topic, leader.ID.Partition) // It takes locks of the broker.
-
+// findLog remembers the log of a partition's leader, and notes its end.
+func (l *Ledger) findLog(id log.PartitionID, replica func(broker int32, topic string, partition int32) *log.Partition) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	p.leaderLog = end.log
+	p := l.partitions[id]
+	if p == nil {
+		return
+	}
+	leader, version := p.leader, l.version()+p.changes
+	var found *log.Partition
+	if l.topics[p.topic] == id.Topic { // Otherwise its name belongs to a newer topic.
+		l.mu.Unlock()
+		found = replica(leader.Broker, leader.Topic, leader.ID.Partition) // It takes locks of the broker.
+		l.mu.Lock()
+	}
+	p.leaderLog = found
 	p.leaderLogAt = version
-	return end
+	l.noteEnd(p, leader.Epoch, found)
+}
+
+// noteEnd notes where a partition ends. Without a log, the ledger's own knowledge counts. The caller holds mu.
+func (l *Ledger) noteEnd(p *partitionLedger, epoch int32, leaderLog *log.Partition) {
+	end := position{epoch, p.end}
+	if leaderLog != nil {
+		end.offset = leaderLog.LogEndOffset()
+	}
+	if end != p.notedEnd {
+		p.notedEnd = end
+		l.ends = l.ends.With(endKey(p.id), end)
+	}
 }

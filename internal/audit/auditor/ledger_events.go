@@ -69,6 +69,7 @@ func (t *eventQueue) batch(e queuedEvent) *queuedEvent {
 		if samePartition && old.Kind == e.Kind && old.Broker == e.Broker && old.noAcks == e.noAcks {
 			old.first, old.last = min(old.first, e.first), max(old.last, e.last)
 			old.joined++
+			old.Text = ""
 			return old
 		}
 		if samePartition {
@@ -96,8 +97,11 @@ func (l *Ledger) EventsSince(seq int64) ([]audit.Event, <-chan struct{}) {
 func (t *eventQueue) since(seq int64) []audit.Event {
 	events := t.events[sort.Search(len(t.events), func(i int) bool { return t.events[i].Seq > seq }):]
 	out := make([]audit.Event, len(events))
-	for i, e := range events {
-		out[i] = e.event()
+	for i := range events {
+		if events[i].Text == "" { // The text is kept, because each report has all events.
+			events[i].Event = events[i].event()
+		}
+		out[i] = events[i].Event
 	}
 	return out
 }

@@ -281,8 +281,11 @@ func (a *attempt) event(kind audit.EventKind) queuedEvent {
 // count adds to the number of acknowledged records.
 func (l *Ledger) count(p *partitionLedger, producer *audit.Producer, n int64) {
 	key := sourceOf(p.topic, producer)
-	if _, known := l.settled.Basis.Totals[key]; !known && len(l.settled.Basis.Totals) >= totalsKept {
-		key.Producer = basis.Producer{}
+	if !l.sources[key] {
+		if len(l.sources) >= totalsKept {
+			key.Producer = basis.Producer{}
+		}
+		l.sources[key] = true
 	}
-	l.settled.Basis.Totals[key] += n
+	l.settled.uncounted[key] += n
 }

@@ -82,7 +82,7 @@ func (c *connection) unreadSince(now time.Time) time.Time {
 // been in a socket, and every client that retries resends the requests whose responses it has not read.
 func (l *Ledger) markAfterReset(c *connection) {
 	isOfConn := func(a *attempt) bool { return a.conn == c }
-	for a := range editing(l.journal.since(c.unreadSince(l.now)), isOfConn) {
+	for a := range l.editing(l.journal.since(c.unreadSince(l.now)), isOfConn) {
 		a.markResendable(a.respondedAt)
 	}
 }
@@ -108,7 +108,7 @@ func (l *Ledger) markAfterHangUp(c *connection) {
 	wasSlow := func(a *attempt) bool {
 		return a.conn == c && !libraryOf(a.producer).ResendsCalls && a.mayHaveTimedOut(l.now)
 	}
-	for a := range editing(l.journal.since(c.unreadSince(l.now)), wasSlow) {
+	for a := range l.editing(l.journal.since(c.unreadSince(l.now)), wasSlow) {
 		a.TimeoutPossible = true
 	}
 }
@@ -125,7 +125,7 @@ func (l *Ledger) markPossibleTimeouts(latest *attempt) {
 		return
 	}
 	isOfClient := func(a *attempt) bool { return a.client == latest.client }
-	for a := range editing(l.journal.since(latest.client.timeoutPossible.extend(latest.arrivedAt.Add(-unreadFor), l.now)), isOfClient) {
+	for a := range l.editing(l.journal.since(latest.client.timeoutPossible.extend(latest.arrivedAt.Add(-unreadFor), l.now)), isOfClient) {
 		a.TimeoutPossible = true
 	}
 }

@@ -369,7 +369,7 @@ func TestManyTotals(t *testing.T) {
 		s.count(p, &audit.Producer{ClientID: fmt.Sprint(i)}, 1)
 	}
 	s.count(p, first, 1)
-	if totals := s.settled.Basis.Totals; len(totals) != totalsKept+1 || totals[sourceOf("orders", first)] != 2 {
+	if totals := s.settled.uncounted; len(totals) != totalsKept+1 || totals[sourceOf("orders", first)] != 2 {
 		t.Errorf("there are %d totals, and the first is %d", len(totals), totals[sourceOf("orders", first)])
 	}
 }

@@ -58,6 +58,7 @@ func (l *Ledger) addPartition(topic string, id log.PartitionID) *partitionLedger
 		p.deleted = siblings[0].deleted
 	}
 	l.partitions[id] = p
+	l.touch(p)
 	l.byTopic[id.Topic] = append(l.byTopic[id.Topic], p)
 	return p
 }
@@ -118,7 +119,7 @@ func (l *Ledger) inherit(former, created log.TopicID) {
 	waiting := map[*client]bool{} // by their latest attempts
 	served := map[*route]bool{}
 	isOfFormer := func(a *attempt) bool { return a.partition.id.Topic == former }
-	for a := range editing(l.journal.all(), isOfFormer) {
+	for a := range l.editing(l.journal.all(), isOfFormer) {
 		p := a.partition
 		r := a.client.routes[p]
 		if _, known := waiting[a.client]; !known {
@@ -232,6 +233,8 @@ func (l *Ledger) free(p *partitionLedger) {
 	}
 	delete(l.partitions, p.id)
 	delete(l.inherited, p.id)
+	l.index.forget(p)
+	l.ends = l.ends.Without(endKey(p.id))
 	for _, c := range l.clients {
 		delete(c.routes, p)
 		delete(c.failing, p)

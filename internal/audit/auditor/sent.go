@@ -192,7 +192,7 @@ var allRecords = time.UnixMilli(-2)
 
 // read counts the records of a partition that read_committed consumers get, and reports whether it has seen all of them.
 func (c *sentCheck) read(e *evidence, p *partitionEvidence) (whole bool) {
-	from := c.start.ends[p.id].offset
+	from := c.start.end(p.id).offset
 	if p.deleted {
 		return p.end <= from
 	}

@@ -135,7 +135,7 @@ func (c *sentCheck) isOld(f *audit.Finding, r audit.Record) bool {
 		return false
 	}
 	for _, e := range c.topics {
-		if p := e.partitions[f.Partition]; p != nil && r.Offset >= 0 && r.Offset < c.start.ends[p.id].offset {
+		if p := e.partitions[f.Partition]; p != nil && r.Offset >= 0 && r.Offset < c.start.end(p.id).offset {
 			return true
 		}
 	}

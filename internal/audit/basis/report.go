@@ -15,8 +15,8 @@ type Report[F any] struct {
 
 	// The remaining fields have the report's numbers by topic, so that it can be limited to some topics.
 
-	// Totals are the numbers of acknowledged records.
-	Totals map[Source]int64
+	// Totals is nil in a report that was read from JSON.
+	Totals *Totals
 	// Expected are the numbers of records that are meant to arrive.
 	Expected map[string]int64
 	// Expired has the topics in which records were older than retention.ms when they arrived.

@@ -25,10 +25,10 @@ type auditLogs struct {
 
 // Partitions implements [auditor.Logs].
 func (a auditLogs) Partitions(topic log.TopicID) int32 {
-	if a.image == nil || a.image.TopicsByID[topic] == nil {
+	if a.image == nil || a.image.Topics.ByID(topic) == nil {
 		return 0
 	}
-	return int32(len(a.image.TopicsByID[topic].Partitions))
+	return int32(len(a.image.Topics.ByID(topic).Partitions))
 }
 
 // SkipsCleanTopics reports whether the audit may rely on its earlier reports. The one at the cluster's end reads all topics.
@@ -96,8 +96,8 @@ func (a auditLogs) Scan(id log.PartitionID, from int64, fn func(*log.Batch)) (st
 func (a auditLogs) Names() map[log.TopicID]string {
 	names := map[log.TopicID]string{}
 	if a.image != nil {
-		for id, t := range a.image.TopicsByID {
-			names[id] = t.Name
+		for t := range a.image.Topics.All() {
+			names[t.ID] = t.Name
 		}
 	}
 	return names
@@ -136,10 +136,10 @@ func (a auditLogs) TransactionPartition(transactionalID string) log.PartitionID 
 }
 
 func (a auditLogs) coordinatorPartition(topic, key string) log.PartitionID {
-	if a.image == nil || a.image.Topics[topic] == nil {
+	if a.image == nil || a.image.Topics.Get(topic) == nil {
 		return log.PartitionID{}
 	}
-	t := a.image.Topics[topic]
+	t := a.image.Topics.Get(topic)
 	return log.PartitionID{Topic: t.ID, Partition: broker.CoordinatorPartition(key, int32(len(t.Partitions)))}
 }
 

@@ -248,7 +248,7 @@ func inSyncEverywhere(image *election.Image, broker int32) bool {
 	if !image.Brokers[broker].Alive() {
 		return false
 	}
-	for _, t := range image.Topics {
+	for t := range image.Topics.All() {
 		for _, p := range t.Partitions {
 			inSync := p.Leader >= 0 && slices.Contains(p.ISR, broker)
 			if slices.Contains(p.Replicas, broker) && !inSync {

@@ -21,10 +21,10 @@ type coordinators struct{ nodes *nodeSet }
 // none.
 func (co coordinators) find(topic, key string) (n *Node, partition int32) {
 	image := co.nodes.image()
-	if image == nil || image.Topics[topic] == nil {
+	if image == nil || image.Topics.Get(topic) == nil {
 		return nil, -1
 	}
-	partition = broker.CoordinatorPartition(key, int32(len(image.Topics[topic].Partitions)))
+	partition = broker.CoordinatorPartition(key, int32(len(image.Topics.Get(topic).Partitions)))
 	n, _ = co.nodes.leading(topic, partition)
 	return n, partition
 }
@@ -47,7 +47,7 @@ func (co coordinators) all(topic string) (ids []int32, err error) {
 
 // createTopic makes a broker create an internal topic unless it exists.
 func (co coordinators) createTopic(topic string) {
-	if image := co.nodes.image(); image == nil || image.Topics[topic] != nil {
+	if image := co.nodes.image(); image == nil || image.Topics.Get(topic) != nil {
 		return
 	}
 	for n, life := range co.nodes.runningBrokers {
@@ -61,7 +61,7 @@ func (co coordinators) createTopic(topic string) {
 // ask returns how to ask the coordinator of a key, and its id or -1. The Asker is nil if the
 // internal topic does not exist, and fails if its partition has no leader.
 func (co coordinators) ask(topic, key string) (engine.Asker, int32) {
-	if image := co.nodes.knownImage(); image != nil && image.Topics[topic] == nil {
+	if image := co.nodes.knownImage(); image != nil && image.Topics.Get(topic) == nil {
 		return nil, -1
 	}
 	if n, _ := co.find(topic, key); n != nil {

@@ -105,12 +105,12 @@ func (c *Cluster) RemoveBroker(id int32) error {
 		return err
 	}
 	if err := n.finally(ctx, cluster.ShutDown); err != nil {
-		return err
+		return c.withSlowDisks(err)
 	}
 	c.nodes.members.Store(&rest)
 	if err := c.unregister(ctx, n); err != nil {
 		c.nodes.members.Store(&brokers)
-		return err
+		return c.withSlowDisks(err)
 	}
 	// A broker that has not heard of it would still count the removed one for a new topic.
 	return c.stage.Propagate()
@@ -168,7 +168,7 @@ func moves(m *election.Image, from int32) (all []election.Reassignment) {
 			replicas[id] = 0
 		}
 	}
-	for _, t := range m.Topics {
+	for t := range m.Topics.All() {
 		for _, p := range t.Partitions {
 			for _, id := range p.Replicas {
 				if _, alive := replicas[id]; alive {
@@ -177,8 +177,8 @@ func moves(m *election.Image, from int32) (all []election.Reassignment) {
 			}
 		}
 	}
-	for _, name := range slices.Sorted(maps.Keys(m.Topics)) {
-		for i, p := range m.Topics[name].Partitions {
+	for _, name := range m.Topics.Names() {
+		for i, p := range m.Topics.Get(name).Partitions {
 			if !slices.Contains(p.Replicas, from) {
 				continue
 			}

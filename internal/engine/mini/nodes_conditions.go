@@ -53,10 +53,10 @@ func (ns *nodeSet) served(topic string) bool {
 	if image == nil {
 		return false
 	}
-	if image.Topics[topic] == nil {
+	if image.Topics.Get(topic) == nil {
 		return true
 	}
-	for p, registered := range image.Topics[topic].Partitions {
+	for p, registered := range image.Topics.Get(topic).Partitions {
 		if n, _ := ns.leading(topic, int32(p)); n == nil && registered.Leader >= 0 {
 			return false
 		}
@@ -127,10 +127,10 @@ func (ns *nodeSet) everyPartition(ok func(topic string, n int32, p *election.Par
 		if image == nil {
 			return false
 		}
-		for name, topic := range image.Topics {
+		for topic := range image.Topics.All() {
 			for n, p := range topic.Partitions {
-				if !ok(name, int32(n), p) {
-					failed = append(failed, partition{name, int32(n)})
+				if !ok(topic.Name, int32(n), p) {
+					failed = append(failed, partition{topic.Name, int32(n)})
 				}
 			}
 		}

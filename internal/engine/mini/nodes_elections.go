@@ -44,9 +44,8 @@ func (ns *nodeSet) allElectionsOver() func() bool {
 }
 
 func (ns *nodeSet) newElectionsOver(old, image *election.Image) bool {
-	for id, topic := range image.TopicsByID {
-		// Images share their unchanged topics, so it is enough to compare pointers.
-		if old.TopicsByID[id] == topic {
+	for _, topic := range image.Topics.Changes(old.Topics) {
+		if topic == nil {
 			continue
 		}
 		for n, p := range topic.Partitions {

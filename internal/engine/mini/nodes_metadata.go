@@ -49,10 +49,10 @@ func (ns *nodeSet) find(topic string, partition int32) (log.PartitionID, *electi
 }
 
 func findIn(image *election.Image, topic string, partition int32) (id log.PartitionID, p *election.Partition) {
-	if image == nil || image.Topics[topic] == nil {
+	if image == nil || image.Topics.Get(topic) == nil {
 		return id, nil
 	}
-	id = log.PartitionID{Topic: image.Topics[topic].ID, Partition: partition}
+	id = log.PartitionID{Topic: image.Topics.Get(topic).ID, Partition: partition}
 	return id, image.Partition(id)
 }
 
@@ -64,10 +64,10 @@ func (ns *nodeSet) partition(topic string, partition int32) *election.Partition 
 // partitionCount returns the number of a topic's partitions, also while all nodes are down. It is 0 for an unknown topic.
 func (ns *nodeSet) partitionCount(topic string) int {
 	image := ns.knownImage()
-	if image == nil || image.Topics[topic] == nil {
+	if image == nil || image.Topics.Get(topic) == nil {
 		return 0
 	}
-	return len(image.Topics[topic].Partitions)
+	return len(image.Topics.Get(topic).Partitions)
 }
 
 // leading is the partition's leader and its replica, once the leader serves clients in

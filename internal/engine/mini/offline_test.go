@@ -24,7 +24,7 @@ func TestFailedLeaderIsReplacedWhenAControllerReturns(t *testing.T) {
 		c, err := New(o)
 		must(err)
 		defer func() { must(c.Close()) }()
-		id := log.PartitionID{Topic: c.nodes.knownImage().Topics["orders"].ID}
+		id := log.PartitionID{Topic: c.nodes.knownImage().Topics.Get("orders").ID}
 		leader := c.nodes.broker(c.nodes.knownImage().Partition(id).Leader)
 		for _, n := range c.Controllers() {
 			must(n.Crash())

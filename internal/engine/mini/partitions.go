@@ -2,7 +2,6 @@ package mini
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 
 	"github.com/minikafka/minikafka/election"
@@ -49,9 +48,7 @@ func (c *Cluster) Topics() []string {
 	if image == nil {
 		return nil
 	}
-	names := slices.AppendSeq(make([]string, 0, len(image.Topics)), maps.Keys(image.Topics))
-	slices.Sort(names)
-	return names
+	return image.Topics.Names()
 }
 
 // metadata returns the newest metadata, also while all nodes are down. It is nil after Close.

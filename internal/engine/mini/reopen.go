@@ -169,10 +169,10 @@ func (s storedCluster) warnOfLeaderless(m *election.Image) {
 		return
 	}
 	var leaderless []string
-	for name, t := range m.Topics {
+	for t := range m.Topics.All() {
 		for i, p := range t.Partitions {
 			if p.Leader < 0 {
-				leaderless = append(leaderless, fmt.Sprintf("%s/%d", name, i))
+				leaderless = append(leaderless, fmt.Sprintf("%s/%d", t.Name, i))
 			}
 		}
 	}

@@ -13,7 +13,7 @@ func TestAStartNamesPartitionsWithoutALeader(t *testing.T) {
 	var said strings.Builder
 	stored := storedCluster{advice: slog.New(slog.NewTextHandler(&said, nil))}
 	orders := &election.Topic{Partitions: []*election.Partition{{Leader: 0}, {Leader: 1}}}
-	image := &election.Image{Topics: map[string]*election.Topic{"orders": orders}}
+	image := &election.Image{Topics: election.Topics{}.With(orders)}
 
 	stored.warnOfLeaderless(image)
 	if said.Len() > 0 {

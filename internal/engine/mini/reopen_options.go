@@ -67,7 +67,7 @@ func (s storedCluster) warnOfOptions(current *election.Image, topicConfigs func(
 		s.layout.keptAccess(stored),
 	)
 	for _, t := range s.layout.topics {
-		if kept := stored.Topics[t.Name]; kept != nil {
+		if kept := stored.Topics.Get(t.Name); kept != nil {
 			actual, _ := topicConfigs(t.Name) // If it fails, all configs differ.
 			warnings = append(warnings, s.layout.keptTopic(t, kept, actual)...)
 		}
@@ -127,7 +127,7 @@ var internalTopicPrefixes = map[string]string{
 // keptInternalTopics describes the configs that come too late, because their internal topic exists.
 func (l *layout) keptInternalTopics(stored *election.Image) (warnings []string) {
 	for name, prefix := range internalTopicPrefixes {
-		t := stored.Topics[name]
+		t := stored.Topics.Get(name)
 		if t == nil {
 			continue
 		}
@@ -179,7 +179,7 @@ func (l *layout) keptAccess(stored *election.Image) (warnings []string) {
 		warnings = append(warnings, fmt.Sprintf("the data directory has more users (%s), who can still log in with SCRAM, but not with PLAIN: "+
 			"name them again, or delete them with kafka-configs.sh or an admin client", users))
 	}
-	if len(stored.ACLs) > 0 && first.Static["authorizer.class.name"] == "" {
+	if len(stored.ACLs.All()) > 0 && first.Static["authorizer.class.name"] == "" {
 		warnings = append(warnings, "the data directory has ACLs, but they are not enforced: set authorizer.class.name again")
 	}
 	return warnings

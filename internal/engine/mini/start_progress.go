@@ -59,7 +59,7 @@ func (ns *nodeSet) countReplicas() (started, inSync, all int) {
 		}
 	}
 	if image := ns.image(); image != nil {
-		for _, t := range image.Topics {
+		for t := range image.Topics.All() {
 			for _, p := range t.Partitions {
 				inSync += len(p.ISR)
 				all += len(p.Replicas)

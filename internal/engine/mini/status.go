@@ -1,9 +1,6 @@
 package mini
 
 import (
-	"maps"
-	"slices"
-
 	"github.com/minikafka/minikafka/election"
 	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/server/cluster"
@@ -60,11 +57,10 @@ func (c *Cluster) statusNow() cluster.Status {
 	if image == nil {
 		return s
 	}
-	for _, name := range slices.Sorted(maps.Keys(image.Topics)) {
-		t := image.Topics[name]
+	for t := range image.Topics.All() {
 		for i, p := range t.Partitions {
 			id := log.PartitionID{Topic: t.ID, Partition: int32(i)}
-			s.Partitions = append(s.Partitions, c.partitionState(image, name, id, p))
+			s.Partitions = append(s.Partitions, c.partitionState(image, t.Name, id, p))
 		}
 	}
 	return s

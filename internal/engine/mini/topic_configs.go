@@ -11,10 +11,10 @@ import (
 // TopicConfigs returns all configs of a topic. Defaults are those of the broker with its first replica.
 func (c *Cluster) TopicConfigs(topic string) (map[string]string, error) {
 	m := c.metadata()
-	if m == nil || m.Topics[topic] == nil {
+	if m == nil || m.Topics.Get(topic) == nil {
 		return nil, c.unknownPartition(topic, 0)
 	}
-	t := m.Topics[topic]
+	t := m.Topics.Get(topic)
 	n, err := c.needBroker(t.Partitions[0].Replicas[0])
 	if err != nil {
 		return nil, err
@@ -40,7 +40,7 @@ func (c *Cluster) minISROf(m *election.Image, topic string, p *election.Partitio
 	if n == nil {
 		return 0
 	}
-	least, _ := strconv.Atoi(n.topicValues(m, m.Topics[topic]).Value(minISR)) // The controller has checked it.
+	least, _ := strconv.Atoi(n.topicValues(m, m.Topics.Get(topic)).Value(minISR)) // The controller has checked it.
 	if n.currentConfig().Release.LowersMinISR() {
 		return min(least, len(p.Replicas))
 	}
@@ -52,8 +52,8 @@ func (c *Cluster) TopicOverrides(topics []string) map[string]map[string]string {
 	m := c.metadata()
 	all := map[string]map[string]string{}
 	for _, topic := range topics {
-		if m != nil && m.Topics[topic] != nil {
-			all[topic] = merged(m.Topics[topic].Configs)
+		if m != nil && m.Topics.Get(topic) != nil {
+			all[topic] = merged(m.Topics.Get(topic).Configs)
 		}
 	}
 	return all

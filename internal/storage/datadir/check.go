@@ -92,7 +92,7 @@ func (d *Dir) broker(id int32) (c *log.Contents, harmed, refusal error) {
 // Members returns the brokers of the stored cluster: those that are registered or have replicas.
 func (d *Dir) Members() []int32 {
 	ids := slices.Collect(maps.Keys(d.Image.Brokers))
-	for _, t := range d.Image.Topics {
+	for t := range d.Image.Topics.All() {
 		for _, p := range t.Partitions {
 			ids = append(ids, p.Replicas...)
 		}

@@ -106,6 +106,21 @@ func TestRepairs(t *testing.T) {
 	whole(t, start(t, o))
 }
 
+// Each start takes a snapshot of the metadata. That must not make the logs of an unknown topic look as if it was deleted.
+func TestOlderSnapshotWithoutCommits(t *testing.T) {
+	t.Parallel()
+	o := options(t.TempDir())
+	for range 3 {
+		must(t, start(t, o).Close())
+	}
+	older := read(t, o.DataDir)
+	c := start(t, o)
+	fill(t, c.Addrs())
+	must(t, c.Close())
+	mixed := read(t, o.DataDir).without("commits", copyFile).with(controllerFile, older[controllerFile])
+	refused(t, options(mixed.write(t, t.TempDir())), controllerFile, "does not fit")
+}
+
 func TestOlderControllerWithoutCommits(t *testing.T) {
 	t.Parallel()
 	older, _, good := sample(t, 1)

@@ -53,11 +53,11 @@ type outcome struct {
 // foresee works out an outcome. sources are the replicas that had all committed records of a partition.
 func foresee(m *election.Image, has holding, sources func(*election.Partition) []int32) outcome {
 	o := outcome{keep: map[int32][]log.Remnant{}}
-	for _, name := range slices.Sorted(maps.Keys(m.Topics)) {
-		for i, p := range m.Topics[name].Partitions {
+	for _, name := range m.Topics.Names() {
+		for i, p := range m.Topics.Get(name).Partitions {
 			replicas := map[int32]log.Remnant{}
 			for _, broker := range p.Replicas {
-				replicas[broker] = has(broker, log.PartitionID{Topic: m.Topics[name].ID, Partition: int32(i)}, p)
+				replicas[broker] = has(broker, log.PartitionID{Topic: m.Topics.Get(name).ID, Partition: int32(i)}, p)
 			}
 			o.add(fmt.Sprintf("%s/%d", name, i), replicas, sources(p))
 		}

@@ -99,7 +99,7 @@ func TestADeletionThatOneOfThreeControllersHasErasesNothing(t *testing.T) {
 	must(t, d.Prepare())
 	contents, err := log.Inspect(filepath.Join(dir, datadir.BrokerFile(0)))
 	must(t, err)
-	if d.Image.Topics["big"] != nil || !slices.Contains(slices.Collect(maps.Values(contents.Ends)), bigRecords) {
-		t.Errorf("the newest metadata has %v, and the logs end at %v", d.Image.Topics["big"], contents.Ends)
+	if d.Image.Topics.Get("big") != nil || !slices.Contains(slices.Collect(maps.Values(contents.Ends)), bigRecords) {
+		t.Errorf("the newest metadata has %v, and the logs end at %v", d.Image.Topics.Get("big"), contents.Ends)
 	}
 }

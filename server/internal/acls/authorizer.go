@@ -59,20 +59,16 @@ type client struct {
 	*Authorizer
 	request         *broker.Request
 	broker          *broker.Broker
-	acls            []election.ACL
+	acls            election.ACLs
 	principal, host string
 }
 
 // may reports whether the client may use a resource (StandardAuthorizerData.authorize).
 func (c *client) may(op kmsg.ACLOperation, kind kmsg.ACLResourceType, name string) bool {
-	found, allowed := false, false
-	for i := range c.acls {
-		a := &c.acls[i]
-		if !a.AppliesTo(int8(kind), name) {
-			continue
-		}
-		found = true
-		if !c.concerns(a, op) {
+	found := c.acls.Of(int8(kind), name)
+	allowed := false
+	for _, a := range found {
+		if !c.concerns(&a, op) {
 			continue
 		}
 		if a.Permission == int8(kmsg.ACLPermissionTypeDeny) {
@@ -80,7 +76,7 @@ func (c *client) may(op kmsg.ACLOperation, kind kmsg.ACLResourceType, name strin
 		}
 		allowed = true
 	}
-	return allowed || !found && c.byDefault
+	return allowed || len(found) == 0 && c.byDefault
 }
 
 // lacks reports whether the client is denied something that its request needs, and warns of that.
@@ -134,7 +130,7 @@ func (c *client) isAt(host string) bool {
 // mayWriteSomewhere reports whether there may be a topic that the client may write to
 // (Authorizer.authorizeByResourceType). Kafka tries the name "hardcode" for those who may write to all.
 func (c *client) mayWriteSomewhere() bool {
-	return c.mayUse(topic, write, "hardcode") || slices.ContainsFunc(c.acls, func(a election.ACL) bool {
+	return c.mayUse(topic, write, "hardcode") || slices.ContainsFunc(c.acls.All(), func(a election.ACL) bool {
 		return a.Resource == int8(kmsg.ACLResourceTypeTopic) && c.mayUse(topic, write, a.Name)
 	})
 }

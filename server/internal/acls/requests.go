@@ -220,7 +220,7 @@ func (c *client) mayDescribeAll(topics []string) bool {
 // creates reports whether a request creates the topic if it is allowed to.
 func (c *client) creates(q *kmsg.MetadataRequest, name string) bool {
 	m := c.broker.Image()
-	return m.Topics[name] == nil && (q.Version < 4 || q.AllowAutoTopicCreation) && c.broker.Values(m).Bool("auto.create.topics.enable")
+	return m.Topics.Get(name) == nil && (q.Version < 4 || q.AllowAutoTopicCreation) && c.broker.Values(m).Bool("auto.create.topics.enable")
 }
 
 // transactional reports whether a request has a transactional batch.

@@ -59,7 +59,7 @@ func TestDescribeConfigsResources(t *testing.T) {
 func TestDescribeConfigsEntry(t *testing.T) {
 	t.Parallel()
 	f := newFakeController(noController)
-	f.broker.Image().Topics["a"].Configs = map[string]string{"min.insync.replicas": "2"}
+	f.broker.Image().Topics.Get("a").Configs = map[string]string{"min.insync.replicas": "2"}
 	r := ask[*kmsg.DescribeConfigsResponse](f, DescribeConfigs, describeRequest(2, "a", "min.insync.replicas", "nope")).Resources[0]
 	if len(r.Configs) != 1 {
 		t.Fatalf("%d configs, want the one that was asked for", len(r.Configs))

@@ -47,8 +47,6 @@ func newFakeController(answer func(election.Command) (any, error)) *fakeControll
 	f := &fakeController{answer: answer, broker: broker.New(broker.Config{ID: 1, Listeners: make([]broker.Listener, 1)})}
 	image := &election.Image{
 		Brokers:        map[int32]*election.Broker{1: {ID: 1}, 2: {ID: 2}, 3: {ID: 3, Fenced: true}},
-		Topics:         map[string]*election.Topic{},
-		TopicsByID:     map[log.TopicID]*election.Topic{},
 		ClusterConfigs: map[string]string{"min.insync.replicas": "1"},
 	}
 	for i, name := range []string{"a", "b", "c"} {
@@ -58,7 +56,7 @@ func newFakeController(answer func(election.Command) (any, error)) *fakeControll
 				Replicas: []int32{1, 2, 3}, ISR: []int32{1, 2}, ELR: []int32{3}, Leader: 1, LeaderEpoch: 4,
 			})
 		}
-		image.Topics[name], image.TopicsByID[t.ID] = t, t
+		image.Topics = image.Topics.With(t)
 	}
 	f.broker.Controller = f
 	f.broker.Publish(image)

@@ -99,7 +99,7 @@ func checkNullConfigs(b *broker.Broker, t *kmsg.CreateTopicsRequestTopic) error 
 	if err := election.ValidateTopicName(t.Topic); err != nil {
 		return err
 	}
-	if b.Image().Topics[t.Topic] != nil {
+	if b.Image().Topics.Get(t.Topic) != nil {
 		return broker.Refuse(election.ErrTopicExists, "Topic '"+t.Topic+"' already exists.")
 	}
 	return broker.Refuse(election.ErrInvalidConfig, "Null value not supported for topic configs: "+strings.Join(null, ","))

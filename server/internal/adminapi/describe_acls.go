@@ -22,10 +22,7 @@ func DescribeACLs(r *broker.Request, q *kmsg.DescribeACLsRequest) (kmsg.Response
 		return nil, err
 	}
 	places := map[election.ACL]int{} // of the resources in the answer
-	for _, a := range r.Broker.Image().ACLs {
-		if !filter.Selects(a) {
-			continue
-		}
+	for _, a := range r.Broker.Image().ACLs.Select(filter) {
 		resource := election.ACL{Resource: a.Resource, Name: a.Name, Pattern: a.Pattern}
 		i, ok := places[resource]
 		if !ok {

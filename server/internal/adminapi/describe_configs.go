@@ -57,10 +57,10 @@ func describeResource(b *broker.Broker, r *kmsg.DescribeConfigsRequestResource) 
 		if err := election.ValidateTopicName(name); err != nil {
 			return nil, err
 		}
-		if image.Topics[name] == nil {
+		if image.Topics.Get(name) == nil {
 			return nil, election.ErrUnknownTopicOrPartition
 		}
-		return values(b).DescribeTopic(image.Topics[name].Configs), nil
+		return values(b).DescribeTopic(image.Topics.Get(name).Configs), nil
 	case configs.Broker:
 		if name == "" {
 			return values(b).DescribeCluster(), nil

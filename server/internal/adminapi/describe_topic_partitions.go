@@ -2,7 +2,6 @@ package adminapi
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -77,7 +76,7 @@ func describable(r *broker.Request, names []string) (open []string, closed []kms
 func describedTopics(image *election.Image, q *kmsg.DescribeTopicPartitionsRequest) ([]string, bool) {
 	var names []string
 	if len(q.Topics) == 0 {
-		names = slices.Collect(maps.Keys(image.Topics))
+		names = image.Topics.Names()
 	}
 	for _, t := range q.Topics {
 		names = append(names, t.Topic)
@@ -99,7 +98,7 @@ func describeTopic(
 	image *election.Image, name string, from, limit int32,
 ) (answer kmsg.DescribeTopicPartitionsResponseTopic, next int32) {
 	answer.Topic, answer.IsInternal, answer.AuthorizedOperations = &name, broker.InternalTopic(name), broker.TopicOperations
-	t := image.Topics[name]
+	t := image.Topics.Get(name)
 	if t == nil {
 		answer.ErrorCode = broker.ErrorCode(cmp.Or(election.ValidateTopicName(name), election.ErrUnknownTopicOrPartition))
 		return answer, -1

@@ -49,7 +49,7 @@ func ElectLeaders(r *broker.Request, q *kmsg.ElectLeadersRequest) (kmsg.Response
 	if q.Topics == nil {
 		// Kafka's answer names all topics, even without partitions.
 		byTopic := map[string][]election.ElectResult{}
-		for name := range r.Broker.Image().Topics {
+		for _, name := range r.Broker.Image().Topics.Names() {
 			byTopic[name] = nil
 		}
 		for _, result := range results {

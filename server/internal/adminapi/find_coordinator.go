@@ -77,7 +77,7 @@ func findCoordinator(r *broker.Request, q *kmsg.FindCoordinatorRequest, key stri
 		return nobody, kerr.InvalidRequest
 	}
 	m := r.Broker.AwaitTopic(r.Ctx, topic)
-	t := m.Topics[topic]
+	t := m.Topics.Get(topic)
 	if t == nil {
 		return nobody, kerr.CoordinatorNotAvailable
 	}

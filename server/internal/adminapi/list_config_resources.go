@@ -1,7 +1,6 @@
 package adminapi
 
 import (
-	"maps"
 	"slices"
 	"strconv"
 
@@ -43,7 +42,7 @@ func resourceNames(image *election.Image, s configs.Scope) []string {
 	var names []string
 	switch s {
 	case configs.Topic:
-		names = slices.Collect(maps.Keys(image.Topics))
+		names = image.Topics.Names()
 	case configs.Broker, configs.BrokerLogger:
 		for id, b := range image.Brokers {
 			if !b.Fenced {

@@ -1,7 +1,6 @@
 package adminapi
 
 import (
-	"maps"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -16,13 +15,13 @@ func ListPartitionReassignments(r *broker.Request, q *kmsg.ListPartitionReassign
 	resp := q.ResponseKind().(*kmsg.ListPartitionReassignmentsResponse)
 	m := r.Broker.Image()
 	if q.Topics == nil {
-		for _, name := range slices.Sorted(maps.Keys(m.Topics)) {
-			addReassignments(resp, m.Topics[name], nil)
+		for t := range m.Topics.All() {
+			addReassignments(resp, t, nil)
 		}
 		return resp, nil
 	}
 	for _, t := range q.Topics {
-		if topic := m.Topics[t.Topic]; topic != nil {
+		if topic := m.Topics.Get(t.Topic); topic != nil {
 			addReassignments(resp, topic, notNil(t.Partitions))
 		}
 	}

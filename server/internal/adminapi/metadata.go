@@ -88,8 +88,8 @@ func metadataTopic(name *string, id log.TopicID, err error) kmsg.MetadataRespons
 // metadataTopics answers the topics of the request. If it names one by id, names are ignored.
 func metadataTopics(b *broker.Broker, m *election.Image, resp *kmsg.MetadataResponse, q *kmsg.MetadataRequest) {
 	if q.Topics == nil || q.Version == 0 && len(q.Topics) == 0 {
-		for _, name := range slices.Sorted(maps.Keys(m.Topics)) {
-			resp.Topics = append(resp.Topics, describeMetadata(m, m.Topics[name], q.Version))
+		for t := range m.Topics.All() {
+			resp.Topics = append(resp.Topics, describeMetadata(m, t, q.Version))
 		}
 		return
 	}
@@ -101,16 +101,16 @@ func metadataTopics(b *broker.Broker, m *election.Image, resp *kmsg.MetadataResp
 		t := &q.Topics[i]
 		switch id := log.TopicID(t.TopicID); {
 		case byID && (id == noUUID || seenID[id]):
-		case byID && m.TopicsByID[id] == nil:
+		case byID && m.Topics.ByID(id) == nil:
 			seenID[id] = true
 			resp.Topics = append(resp.Topics, metadataTopic(nil, id, kerr.UnknownTopicID))
 		case byID:
 			seenID[id] = true
-			resp.Topics = append(resp.Topics, describeMetadata(m, m.TopicsByID[id], q.Version))
+			resp.Topics = append(resp.Topics, describeMetadata(m, m.Topics.ByID(id), q.Version))
 		case seen[*t.Topic]:
-		case m.Topics[*t.Topic] != nil:
+		case m.Topics.Get(*t.Topic) != nil:
 			seen[*t.Topic] = true
-			resp.Topics = append(resp.Topics, describeMetadata(m, m.Topics[*t.Topic], q.Version))
+			resp.Topics = append(resp.Topics, describeMetadata(m, m.Topics.Get(*t.Topic), q.Version))
 		default:
 			seen[*t.Topic] = true
 			unknown = append(unknown, *t.Topic)

@@ -18,7 +18,7 @@ type failure struct {
 
 // partitionIn returns nil if the failure has no partition, or an unknown one.
 func (f failure) partitionIn(m *election.Image) *election.Partition {
-	t := m.Topics[f.topic]
+	t := m.Topics.Get(f.topic)
 	if t == nil {
 		return nil
 	}

@@ -51,7 +51,7 @@ func topicName(m *election.Image, name string, id log.TopicID) string {
 	if name != "" || id == (log.TopicID{}) {
 		return name
 	}
-	if t := m.TopicsByID[id]; t != nil {
+	if t := m.Topics.ByID(id); t != nil {
 		return t.Name
 	}
 	return base64.RawURLEncoding.EncodeToString(id[:])

@@ -177,10 +177,10 @@ func commitsWithoutJoining(r *broker.Request, _ failure) bool {
 func lacksInternalTopic(r *broker.Request, _ failure) bool {
 	byType := map[int8]string{0: broker.ConsumerOffsets, 1: broker.TransactionState}
 	topic, isKnown := byType[r.Body.(*kmsg.FindCoordinatorRequest).CoordinatorType]
-	return isKnown && r.Broker.Image().Topics[topic] == nil
+	return isKnown && r.Broker.Image().Topics.Get(topic) == nil
 }
 
-func hasTopic(r *broker.Request, f failure) bool { return r.Broker.Image().Topics[f.topic] != nil }
+func hasTopic(r *broker.Request, f failure) bool { return r.Broker.Image().Topics.Get(f.topic) != nil }
 
 func assignors(r *broker.Request, _ failure) []any {
 	q := r.Body.(*kmsg.JoinGroupRequest)
@@ -209,7 +209,7 @@ func replicas(r *broker.Request, f failure) []any {
 }
 
 func partitionCount(r *broker.Request, f failure) []any {
-	t := r.Broker.Image().Topics[f.topic]
+	t := r.Broker.Image().Topics.Get(f.topic)
 	if t == nil {
 		return nil
 	}

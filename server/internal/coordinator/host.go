@@ -28,8 +28,6 @@ type host struct {
 	change  notify.Notifier
 	running sync.WaitGroup
 
-	deletions deletions
-
 	mu         sync.Mutex
 	partitions map[int32]*partition
 	// ended is closed when the last shard of a partition has been unloaded.

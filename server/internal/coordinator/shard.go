@@ -71,9 +71,6 @@ type Context interface {
 	Scheduled(key string) bool
 	// Until returns the time until a timer runs, or 0 if there is no such timer.
 	Until(key string) time.Duration
-	// DeletedTopics returns what find returns for two images. That looks at all topics, so
-	// the shards of a broker share its result, and must not change it.
-	DeletedTopics(from, to *election.Image, find func(from, to *election.Image) map[string][16]byte) map[string][16]byte
 }
 
 // RetryAfter is the delay before a failed operation of a timer runs again.

@@ -70,9 +70,9 @@ type commitAnswer struct {
 
 // refuseUnknown returns a topic with its name, its id and its existing partitions.
 func (a *commitAnswer) refuseUnknown(m *election.Image, t kmsg.OffsetCommitRequestTopic) kmsg.OffsetCommitRequestTopic {
-	known, unknown := m.Topics[t.Topic], kerr.UnknownTopicOrPartition
+	known, unknown := m.Topics.Get(t.Topic), kerr.UnknownTopicOrPartition
 	if a.resp.Version >= CommitsByID {
-		known, unknown = m.TopicsByID[t.TopicID], kerr.UnknownTopicID
+		known, unknown = m.Topics.ByID(t.TopicID), kerr.UnknownTopicID
 	}
 	partitions := t.Partitions
 	t.Partitions = nil

@@ -94,7 +94,7 @@ func nameTopics(m *election.Image, topics []kmsg.OffsetFetchRequestGroupTopic) (
 ) {
 	named = []kmsg.OffsetFetchRequestGroupTopic{}
 	for _, t := range topics {
-		if known := m.TopicsByID[t.TopicID]; known != nil {
+		if known := m.Topics.ByID(t.TopicID); known != nil {
 			t.Topic = known.Name
 			named = append(named, t)
 			continue
@@ -108,7 +108,7 @@ func nameTopics(m *election.Image, topics []kmsg.OffsetFetchRequestGroupTopic) (
 func withTopicIDs(m *election.Image, topics []kmsg.OffsetFetchResponseGroupTopic) []kmsg.OffsetFetchResponseGroupTopic {
 	var existing []kmsg.OffsetFetchResponseGroupTopic
 	for _, t := range topics {
-		if known := m.Topics[t.Topic]; known != nil {
+		if known := m.Topics.Get(t.Topic); known != nil {
 			t.TopicID = known.ID
 			existing = append(existing, t)
 		}

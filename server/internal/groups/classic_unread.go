@@ -95,7 +95,7 @@ func (s *Shard) warnOfUnowned(g *classicGroup) {
 }
 
 func (s *Shard) hasRecords(topic string) bool {
-	t := s.ctx.Image().Topics[topic]
+	t := s.ctx.Image().Topics.Get(topic)
 	if t == nil {
 		return false
 	}

@@ -261,7 +261,7 @@ func serializedAssignment(a assignor.Assignment, metadata []byte, image *electio
 func ownedPartitions(has []kmsg.ConsumerMemberMetadataOwnedPartition, image *election.Image) assignor.Assignment {
 	a := assignor.Assignment{}
 	for _, p := range has {
-		if t := image.Topics[p.Topic]; t != nil {
+		if t := image.Topics.Get(p.Topic); t != nil {
 			a[t.ID] = append(a[t.ID], p.Partitions...)
 		}
 	}

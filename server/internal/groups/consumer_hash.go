@@ -21,7 +21,7 @@ func metadataHash(topics []string, image *election.Image) int64 {
 		_, _ = h.Write([]byte(s))
 	}
 	for _, name := range topics {
-		t := image.Topics[name]
+		t := image.Topics.Get(name)
 		if t == nil {
 			continue
 		}

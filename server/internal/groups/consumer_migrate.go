@@ -123,7 +123,7 @@ func (c *classicGroup) assignedTo(m *classicMember, image *election.Image) (assi
 			"Please refer to the documentation or switch to a default assignor before re-attempting the upgrade")
 	}
 	for _, t := range read.Topics {
-		if known := image.Topics[t.Topic]; known != nil && len(t.Partitions) > 0 {
+		if known := image.Topics.Get(t.Topic); known != nil && len(t.Partitions) > 0 {
 			a[known.ID] = normalized(t.Partitions)
 		}
 	}

@@ -93,7 +93,7 @@ func (w *mixed) joined(c *classicClient, resp *kmsg.JoinGroupResponse) {
 	q := kmsg.NewPtrSyncGroupRequest()
 	q.Version, q.Group, q.MemberID, q.Generation = 3, testGroup, c.id, c.generation
 	if resp.LeaderID == c.id {
-		n := len(w.Metadata.Topics["a"].Partitions)
+		n := len(w.Metadata.Topics.Get("a").Partitions)
 		for i, m := range resp.Members {
 			var ps []int32
 			for p := i; p < n; p += len(resp.Members) {
@@ -203,7 +203,7 @@ func (w *mixed) stabilize() {
 			owners[p] = append(owners[p], c.id)
 		}
 	}
-	for p := range w.Metadata.Topics["a"].Partitions {
+	for p := range w.Metadata.Topics.Get("a").Partitions {
 		if name := fmt.Sprintf("a %d", p); len(owners[name]) != 1 {
 			w.t.Fatalf("partition %d is used by %q at the end:\n%s", p, owners[name], dump(w.shard))
 		}

@@ -177,7 +177,7 @@ func (w *world) changeTopics() {
 	next := map[string]int{"c": 1}
 	for _, name := range []string{"a", "b", "ba"} {
 		n, old := w.rand.IntN(4), 0
-		if t := w.Metadata.Topics[name]; t != nil {
+		if t := w.Metadata.Topics.Get(name); t != nil {
 			old = len(t.Partitions)
 		}
 		if n < old {
@@ -277,7 +277,7 @@ func (w *world) check() {
 			var name string
 			var n int32
 			_, _ = fmt.Sscan(p, &name, &n)
-			if t := w.Metadata.TopicsByID[topicID(name)]; t != nil && int(n) < len(t.Partitions) && owners[log.PartitionID{Topic: t.ID, Partition: n}] != c.id {
+			if t := w.Metadata.Topics.ByID(topicID(name)); t != nil && int(n) < len(t.Partitions) && owners[log.PartitionID{Topic: t.ID, Partition: n}] != c.id {
 				w.t.Fatalf("%s uses %s, which is owned by %q", c.id, p, owners[log.PartitionID{Topic: t.ID, Partition: n}])
 			}
 		}
@@ -305,7 +305,7 @@ func (w *world) stabilize() {
 		w.t.Fatalf("the group is %s at the end:\n%s", state, dump(w.shard))
 	}
 	for _, name := range g.view(nil).topics() {
-		t := w.Metadata.Topics[name]
+		t := w.Metadata.Topics.Get(name)
 		if t == nil {
 			continue
 		}

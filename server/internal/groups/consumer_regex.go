@@ -95,15 +95,20 @@ func (s *Shard) topicsVersion() int64 {
 	if m == s.topics.image {
 		return s.topics.version
 	}
-	fresh := s.topics.image == nil
-	for id := range m.TopicsByID {
-		fresh = fresh || s.topics.image.TopicsByID[id] == nil
-	}
-	if fresh {
+	if s.topics.image == nil || hasNewTopic(s.topics.image, m) {
 		s.topics.version = int64(m.Index)
 	}
 	s.topics.image = m
 	return s.topics.version
+}
+
+func hasNewTopic(old, m *election.Image) bool {
+	for was := range m.Topics.Changes(old.Topics) {
+		if was == nil {
+			return true
+		}
+	}
+	return false
 }
 
 // resolveRegexes finds the topics of the expressions, and gives the group a new epoch if
@@ -151,12 +156,11 @@ func resolve(expression string, image *election.Image, now time.Time) *resolvedR
 	}
 	r.version = int64(image.Index)
 	re.Longest()
-	for name := range image.Topics {
+	for _, name := range image.Topics.Names() {
 		if at := re.FindStringIndex(name); at != nil && at[0] == 0 && at[1] == len(name) {
 			r.topics = append(r.topics, name)
 		}
 	}
-	slices.Sort(r.topics)
 	return r
 }
 
@@ -170,7 +174,7 @@ type seenTopics struct {
 // topics has changed, or the racks of brokers have.
 func (s *Shard) checkTopicsAgain(old, m *election.Image) {
 	racks := !sameRacks(old, m)
-	changed := func(t string) bool { return racks || !sameTopic(old.Topics[t], m.Topics[t]) }
+	changed := func(t string) bool { return racks || !sameTopic(old.Topics.Get(t), m.Topics.Get(t)) }
 	for _, known := range s.groups.All() {
 		if g := modern(known); g != nil && slices.ContainsFunc(g.view(nil).topics(), changed) {
 			g.checkAgain()

@@ -31,7 +31,7 @@ type rig struct {
 
 func newRig(t testing.TB, static map[string]string) *rig {
 	t.Helper()
-	image := &election.Image{Index: 1, Topics: map[string]*election.Topic{}, TopicsByID: map[log.TopicID]*election.Topic{}}
+	image := &election.Image{Index: 1}
 	r := &rig{
 		Runtime: coordinatortest.New(time.UnixMilli(1_700_000_000_000), image),
 		t:       t, static: static, configs: map[string]map[string]string{},
@@ -50,14 +50,14 @@ func (r *rig) newShard() *Shard {
 func (r *rig) topics(partitions map[string]int) {
 	m := *r.Metadata
 	m.Index++
-	m.Topics, m.TopicsByID = map[string]*election.Topic{}, map[log.TopicID]*election.Topic{}
+	m.Topics = election.Topics{}
 	for id, n := range partitions {
 		name, _, _ := strings.Cut(id, "#")
 		t := &election.Topic{Name: name, ID: topicID(id)}
 		for range n {
 			t.Partitions = append(t.Partitions, &election.Partition{})
 		}
-		m.Topics[name], m.TopicsByID[t.ID] = t, t
+		m.Topics = m.Topics.With(t)
 	}
 	r.Metadata = &m
 	r.shard.Changed(r.Metadata)

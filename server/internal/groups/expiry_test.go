@@ -15,7 +15,7 @@ import (
 // withOrders gives the harness a topic orders with one partition.
 func (h *harness) withOrders(id byte) {
 	t := &election.Topic{Name: "orders", ID: [16]byte{id}, Partitions: []*election.Partition{{}}}
-	h.Metadata.Topics[t.Name], h.Metadata.TopicsByID[t.ID] = t, t
+	h.Metadata.Topics = h.Metadata.Topics.With(t)
 }
 
 func (h *harness) must(op func(*Shard) (coordinator.Outcome, error)) {
@@ -125,7 +125,7 @@ func TestOffsetsOfAnEarlierTopic(t *testing.T) {
 	t.Parallel()
 	image := func(id byte) *election.Image {
 		orders := &election.Topic{Name: "orders", ID: log.TopicID{id}}
-		return &election.Image{Topics: map[string]*election.Topic{"orders": orders}, TopicsByID: map[log.TopicID]*election.Topic{orders.ID: orders}}
+		return &election.Image{Topics: election.Topics{}.With(orders)}
 	}
 	for sees, want := range map[bool]string{true: "-1 in 0 topics", false: "5 in 1 topics"} {
 		h := newHarness(t, nil)

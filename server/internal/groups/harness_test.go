@@ -11,7 +11,6 @@ import (
 
 	"github.com/minikafka/minikafka/election"
 	"github.com/minikafka/minikafka/internal/protocol/configs"
-	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/server/internal/coordinator"
 	"github.com/minikafka/minikafka/server/internal/coordinator/coordinatortest"
 )
@@ -33,7 +32,7 @@ type harness struct {
 }
 
 func newHarness(t testing.TB, set map[string]string) *harness {
-	image := &election.Image{Topics: map[string]*election.Topic{}, TopicsByID: map[log.TopicID]*election.Topic{}}
+	image := &election.Image{}
 	h := &harness{Runtime: coordinatortest.New(time.UnixMilli(1_700_000_000_000), image), t: t, config: Config{
 		Settings: configs.BrokerValues{Static: set}.Settings(),
 		Group:    func(string) configs.GroupValues { return configs.BrokerValues{Static: set}.Group(nil) },

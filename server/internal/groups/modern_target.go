@@ -77,7 +77,7 @@ func (b *beat) assignorGroup(view modernView) (assignor.Group, map[string]assign
 		}
 		ids := view.topicIDs(m, image)
 		for id := range ids {
-			spec.NumPartitions[id] = int32(len(image.TopicsByID[id].Partitions))
+			spec.NumPartitions[id] = int32(len(image.Topics.ByID(id).Partitions))
 		}
 		spec.Members = append(spec.Members, assignor.Member{ID: m.id, InstanceID: m.instanceID, Topics: ids, Assigned: a})
 	}

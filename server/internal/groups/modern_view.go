@@ -100,7 +100,7 @@ func (v modernView) topicIDs(m *modernMember, image *election.Image) map[log.Top
 	ids := map[log.TopicID]struct{}{}
 	add := func(names []string) {
 		for _, n := range names {
-			if t := image.Topics[n]; t != nil {
+			if t := image.Topics.Get(n); t != nil {
 				ids[t.ID] = struct{}{}
 			}
 		}

@@ -105,7 +105,7 @@ func (s *Shard) commitChecked(q *kmsg.OffsetCommitRequest, check partitionCheck)
 // isDeleted reports whether a topic has been deleted since a request found it. The topic cannot be too new for the shard,
 // because a broker gives each image to its shards before its requests see it.
 func (s *Shard) isDeleted(topicID [16]byte) bool {
-	return topicID != [16]byte{} && s.image.TopicsByID[topicID] == nil
+	return topicID != [16]byte{} && s.image.Topics.ByID(topicID) == nil
 }
 
 // tooLong reports whether metadata exceeds offset.metadata.max.bytes, which Kafka counts in

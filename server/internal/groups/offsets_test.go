@@ -267,9 +267,9 @@ func TestDeletedTopic(t *testing.T) {
 	id := log.TopicID{1}
 	topic := &election.Topic{Name: "orders", ID: id}
 	with := func(topics ...*election.Topic) *election.Image {
-		m := &election.Image{Topics: map[string]*election.Topic{}, TopicsByID: map[log.TopicID]*election.Topic{}}
+		m := &election.Image{}
 		for _, t := range topics {
-			m.Topics[t.Name], m.TopicsByID[t.ID] = t, t
+			m.Topics = m.Topics.With(t)
 		}
 		return m
 	}

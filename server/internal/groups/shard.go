@@ -196,7 +196,7 @@ func (s *Shard) Changed(m *election.Image) {
 	if s.offsets.empty() {
 		return
 	}
-	if deleted := s.ctx.DeletedTopics(old, m, findDeletedTopics); len(deleted) > 0 {
+	if deleted := findDeletedTopics(old, m); len(deleted) > 0 {
 		s.topicsDeleted(deleted)
 	}
 }
@@ -204,9 +204,9 @@ func (s *Shard) Changed(m *election.Image) {
 // findDeletedTopics returns the ids of the topics that only the old image has, by name.
 func findDeletedTopics(old, m *election.Image) map[string][16]byte {
 	deleted := map[string][16]byte{}
-	for id, t := range old.TopicsByID {
-		if m.TopicsByID[id] == nil {
-			deleted[t.Name] = id
+	for was, now := range m.Topics.Changes(old.Topics) {
+		if now == nil {
+			deleted[was.Name] = was.ID
 		}
 	}
 	return deleted

@@ -99,9 +99,9 @@ func (s *shareStates) equal(o *shareStates) bool {
 func (s *shareStates) existing(m *election.Image) *shareStates {
 	c := s.clone()
 	for _, topics := range []shareTopics{c.initializing, c.initialized} {
-		maps.DeleteFunc(topics, func(id log.TopicID, _ shareTopic) bool { return m.TopicsByID[id] == nil })
+		maps.DeleteFunc(topics, func(id log.TopicID, _ shareTopic) bool { return m.Topics.ByID(id) == nil })
 	}
-	maps.DeleteFunc(c.deleting, func(id log.TopicID, _ string) bool { return m.TopicsByID[id] == nil })
+	maps.DeleteFunc(c.deleting, func(id log.TopicID, _ string) bool { return m.Topics.ByID(id) == nil })
 	return c
 }
 

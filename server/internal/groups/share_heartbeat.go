@@ -92,7 +92,7 @@ func (b *beat) assignable() map[log.TopicID][]int32 {
 		return found
 	}
 	for _, name := range b.group.view(b.updated).topics() {
-		if t := b.shard.ctx.Image().Topics[name]; t != nil && len(initialized[t.ID].partitions) > 0 {
+		if t := b.shard.ctx.Image().Topics.Get(name); t != nil && len(initialized[t.ID].partitions) > 0 {
 			found[t.ID] = initialized[t.ID].partitions
 		}
 	}

@@ -42,7 +42,7 @@ func (b *beat) initialize() *ShareInitialization {
 	next := states.clone()
 	wanted := &ShareInitialization{Group: g.groupID, StateEpoch: b.epoch}
 	for _, name := range g.view(b.updated).topics() {
-		t := s.ctx.Image().Topics[name]
+		t := s.ctx.Image().Topics.Get(name)
 		if t == nil {
 			continue
 		}
@@ -89,7 +89,7 @@ func (s *Shard) SharesInitialized(group string, done, failed []SharePartition) (
 			states.initializing.remove(p)
 		}
 		for _, p := range done {
-			if s.ctx.Image().TopicsByID[p.Topic] != nil {
+			if s.ctx.Image().Topics.ByID(p.Topic) != nil {
 				states.initialized.add(p)
 			}
 		}
@@ -164,7 +164,7 @@ func (s *Shard) DeleteShareOffsets(group string, topics []log.TopicID) (map[log.
 	for _, id := range topics {
 		t, initialized := next.initialized[id]
 		_, deleting := next.deleting[id]
-		topic := s.ctx.Image().TopicsByID[id]
+		topic := s.ctx.Image().Topics.ByID(id)
 		switch {
 		case initialized:
 			found[id] = t.partitions
@@ -194,7 +194,7 @@ func (s *Shard) DeleteShareGroupOffsets(group string) ([]SharePartition, coordin
 	states := g.states.Get().existing(image)
 	found := append(states.initialized.list(), states.initializing.list()...)
 	for id, name := range states.deleting { // The deletion is retried.
-		for p := range image.TopicsByID[id].Partitions {
+		for p := range image.Topics.ByID(id).Partitions {
 			found = append(found, SharePartition{id, name, int32(p), -1})
 		}
 	}

@@ -97,7 +97,7 @@ func newPlan(t *topology, image *election.Image) (*plan, error) {
 	var missing []string
 	for _, s := range t.Subtopologies {
 		for _, name := range s.SourceTopics {
-			if image.Topics[name] == nil {
+			if image.Topics.Get(name) == nil {
 				missing = append(missing, name)
 			}
 		}
@@ -131,7 +131,7 @@ func newPlan(t *topology, image *election.Image) (*plan, error) {
 
 // partitions returns how many partitions a topic has or needs, 0 if that is not known yet.
 func (p *plan) partitions(topic string) int32 {
-	if t := p.image.Topics[topic]; t != nil {
+	if t := p.image.Topics.Get(topic); t != nil {
 		return int32(len(t.Partitions))
 	}
 	return p.internal[topic]
@@ -241,7 +241,7 @@ func (p *plan) findMissing() {
 		s := &p.Subtopologies[i]
 		for _, info := range slices.Concat(s.RepartitionSourceTopics, s.StateChangelogTopics) {
 			need := p.needs(info)
-			switch has := p.image.Topics[info.Topic]; {
+			switch has := p.image.Topics.Get(info.Topic); {
 			case has == nil && !slices.Contains(names, info.Topic):
 				t := election.NewTopic{
 					Name: info.Topic, Partitions: need, ReplicationFactor: cmp.Or(info.ReplicationFactor, -1), Configs: map[string]string{},

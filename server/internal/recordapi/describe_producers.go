@@ -17,7 +17,7 @@ func DescribeProducers(r *broker.Request, q *kmsg.DescribeProducersRequest) (kms
 		out := kmsg.DescribeProducersResponseTopic{Topic: t.Topic}
 		err := election.ValidateTopicName(t.Topic)
 		message := broker.ErrorMessage(err)
-		if err == nil && m.Topics[t.Topic] == nil {
+		if err == nil && m.Topics.Get(t.Topic) == nil {
 			err, message = kerr.UnknownTopicOrPartition, &kerr.UnknownTopicOrPartition.Description
 		}
 		for _, p := range t.Partitions {

@@ -232,7 +232,7 @@ func (f *fetching) warnOfDeletedOffset(p *fetchPart) {
 		return
 	}
 	if start := p.replica.State().LogStartOffset; p.want.offset < start {
-		topic := f.image.TopicsByID[p.id.Topic].Name
+		topic := f.image.Topics.ByID(p.id.Topic).Name
 		groups.WarnOfDeletedOffset(f.r.Broker.Config.Advise, clientlog.Text(f.r.ClientID), topic, p.id.Partition, p.want.offset, start)
 	}
 }

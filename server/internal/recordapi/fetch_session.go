@@ -35,9 +35,9 @@ type topicPartition struct {
 
 // topicIn returns the topic of a partition that exists.
 func (k topicPartition) topicIn(m *election.Image, byID bool) (*election.Topic, error) {
-	t := m.Topics[k.Topic]
+	t := m.Topics.Get(k.Topic)
 	if byID {
-		if t = m.TopicsByID[k.TopicID]; t == nil {
+		if t = m.Topics.ByID(k.TopicID); t == nil {
 			return nil, kerr.UnknownTopicID
 		}
 	}

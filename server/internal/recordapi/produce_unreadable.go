@@ -19,7 +19,7 @@ func (p *producing) warnIfUnreadable(part *producePart) {
 	state := part.replica.State()
 	// Old releases refuse acks=all if min.insync.replicas exceeds the replicas, but the high watermark moves if all are in sync.
 	isReadable := len(state.ISR) >= len(state.Replicas) || state.HighWatermark > part.appended.Last
-	topic := p.image.Topics[part.topic]
+	topic := p.image.Topics.Get(part.topic)
 	if isReadable || isReassigning(topic.Partitions[part.partition], state) {
 		return
 	}

@@ -19,7 +19,7 @@ func AlterShareGroupOffsets(r *broker.Request, q *kmsg.AlterShareGroupOffsetsReq
 	for _, t := range q.Topics {
 		for _, p := range t.Partitions {
 			if broker.FindPartition(m, t.Topic, p.Partition) != nil {
-				known = append(known, groups.SharePartition{Topic: m.Topics[t.Topic].ID, Name: t.Topic, Partition: p.Partition, Start: p.StartOffset})
+				known = append(known, groups.SharePartition{Topic: m.Topics.Get(t.Topic).ID, Name: t.Topic, Partition: p.Partition, Start: p.StartOffset})
 			}
 		}
 	}
@@ -30,7 +30,7 @@ func AlterShareGroupOffsets(r *broker.Request, q *kmsg.AlterShareGroupOffsetsReq
 	}
 	for _, t := range q.Topics {
 		out := kmsg.AlterShareGroupOffsetsResponseTopic{Topic: t.Topic}
-		if topic := m.Topics[t.Topic]; topic != nil {
+		if topic := m.Topics.Get(t.Topic); topic != nil {
 			out.TopicID = topic.ID
 		}
 		for _, p := range t.Partitions {

@@ -23,7 +23,7 @@ func DeleteShareGroupOffsets(r *broker.Request, q *kmsg.DeleteShareGroupOffsetsR
 	m := r.Broker.Image()
 	var ids []log.TopicID
 	for _, t := range q.Topics {
-		if topic := m.Topics[t.Topic]; topic != nil {
+		if topic := m.Topics.Get(t.Topic); topic != nil {
 			ids = append(ids, topic.ID)
 		}
 	}
@@ -35,7 +35,7 @@ func DeleteShareGroupOffsets(r *broker.Request, q *kmsg.DeleteShareGroupOffsetsR
 	for _, t := range q.Topics {
 		out := kmsg.DeleteShareGroupOffsetsResponseTopic{Topic: t.Topic}
 		err := error(kerr.UnknownTopicOrPartition)
-		if topic := m.Topics[t.Topic]; topic != nil {
+		if topic := m.Topics.Get(t.Topic); topic != nil {
 			if deleted, ok := errs[topic.ID]; ok {
 				out.TopicID, err = topic.ID, deleted
 			}

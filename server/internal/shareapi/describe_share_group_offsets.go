@@ -68,7 +68,7 @@ func requestedPartitions(r *broker.Request, g *kmsg.DescribeShareGroupOffsetsReq
 	m := r.Broker.Image()
 	for _, t := range g.Topics {
 		var id log.TopicID
-		if topic := m.Topics[t.Topic]; topic != nil {
+		if topic := m.Topics.Get(t.Topic); topic != nil {
 			id = topic.ID
 		}
 		for _, n := range t.Partitions {
@@ -82,7 +82,7 @@ func requestedPartitions(r *broker.Request, g *kmsg.DescribeShareGroupOffsetsReq
 func describeOffset(r *broker.Request, group string, p groups.SharePartition, lag bool) kmsg.DescribeShareGroupOffsetsResponseGroupTopicPartition {
 	a := kmsg.NewDescribeShareGroupOffsetsResponseGroupTopicPartition()
 	a.Partition, a.StartOffset, a.Lag = p.Partition, -1, -1
-	if r.Broker.Image().TopicsByID[p.Topic] == nil {
+	if r.Broker.Image().Topics.ByID(p.Topic) == nil {
 		return a
 	}
 	id := sharecoordinator.Partition{Group: group, Topic: p.Topic, Partition: p.Partition}

@@ -29,7 +29,7 @@ func ShareAcknowledge(r *broker.Request, q *kmsg.ShareAcknowledgeRequest) (kmsg.
 	for _, t := range q.Topics {
 		for _, p := range t.Partitions {
 			id := log.PartitionID{Topic: t.TopicID, Partition: p.Partition}
-			if r.Broker.Image().TopicsByID[id.Topic] == nil {
+			if r.Broker.Image().Topics.ByID(id.Topic) == nil {
 				acks.add(id)
 			}
 			for _, b := range p.AcknowledgementBatches {
@@ -179,7 +179,7 @@ func (a *acknowledgements) apply(r *broker.Request, m share.Member, epoch int32)
 func (a *acknowledgements) acknowledge(r *broker.Request, m share.Member, p *acknowledgedPart) error {
 	image := r.Broker.Image()
 	switch {
-	case image.TopicsByID[p.id.Topic] == nil:
+	case image.Topics.ByID(p.id.Topic) == nil:
 		return kerr.UnknownTopicID
 	case !a.valid(p.batches):
 		return kerr.InvalidRequest

@@ -77,7 +77,7 @@ func fetchShares(r *broker.Request, q *kmsg.ShareFetchRequest, m share.Member, i
 func (f *shareFetching) open(p *fetchedPart) (err error) {
 	m := f.r.Broker.Image()
 	switch {
-	case m.TopicsByID[p.id.Topic] == nil:
+	case m.Topics.ByID(p.id.Topic) == nil:
 		return kerr.UnknownTopicID
 	case m.Partition(p.id) == nil:
 		return kerr.UnknownTopicOrPartition

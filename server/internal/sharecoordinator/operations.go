@@ -88,7 +88,7 @@ func (s *Shard) checkLeader(operation string, p Partition, leaderEpoch, stateEpo
 func (s *Shard) exists(p Partition) error {
 	m := s.ctx.Image()
 	if m != nil {
-		if t := m.TopicsByID[p.Topic]; t != nil && int(p.Partition) < len(t.Partitions) {
+		if t := m.Topics.ByID(p.Topic); t != nil && int(p.Partition) < len(t.Partitions) {
 			return nil
 		}
 	}

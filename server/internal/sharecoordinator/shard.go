@@ -115,7 +115,7 @@ func (s *Shard) orphans() (tombstones []coordinator.Record) {
 		return nil
 	}
 	for p := range s.states.All() {
-		if m.TopicsByID[p.Topic] == nil {
+		if m.Topics.ByID(p.Topic) == nil {
 			tombstones = append(tombstones, coordinator.Record{Key: p.key(snapshotType)})
 		}
 	}

@@ -28,9 +28,8 @@ type runtime struct {
 func topicID(n byte) log.TopicID { return log.TopicID{n} }
 
 func newRuntime(t *testing.T, perSnapshot int) *runtime {
-	r := &runtime{T: t, Runtime: coordinatortest.New(time.UnixMilli(1234), &election.Image{TopicsByID: map[log.TopicID]*election.Topic{
-		topicID(1): {ID: topicID(1), Partitions: make([]*election.Partition, 2)},
-	}})}
+	topics := election.Topics{}.With(&election.Topic{ID: topicID(1), Partitions: make([]*election.Partition, 2)})
+	r := &runtime{T: t, Runtime: coordinatortest.New(time.UnixMilli(1234), &election.Image{Topics: topics})}
 	r.shard = New(r, perSnapshot)
 	return r
 }

@@ -106,8 +106,3 @@ func (r *Runtime) Until(key string) time.Duration {
 	}
 	return max(r.Timers[key].at.Sub(r.Clock), 1)
 }
-
-// DeletedTopics calls find.
-func (r *Runtime) DeletedTopics(from, to *election.Image, find func(from, to *election.Image) map[string][16]byte) map[string][16]byte {
-	return find(from, to)
-}
