@@ -80,7 +80,7 @@ func TestOnlyReplicaLeadsAgainAfterItsDiskHung(t *testing.T) {
 	inBubble(t, func(t *testing.T, c *minikafka.Cluster) {
 		c.CreateTopic("payments", 1, minikafka.Replicas(0, 0))
 		c.Broker(0).Disk(cluster.Disk{SlowWrites: time.Hour})
-		time.AfterFunc(time.Minute, func() { c.Broker(0).Disk(cluster.Disk{}) })
+		time.AfterFunc(10*time.Second, func() { c.Broker(0).Disk(cluster.Disk{}) })
 		if _, err := c.Unchecked().Produce("payments", 0, minikafka.Values("hangs")...); !errors.Is(err, kerr.NotLeaderForPartition) {
 			t.Errorf("the write that hung: %v", err)
 		}

@@ -12,7 +12,7 @@ func TestAStartNamesPartitionsWithoutALeader(t *testing.T) {
 	t.Parallel()
 	var said strings.Builder
 	stored := storedCluster{advice: slog.New(slog.NewTextHandler(&said, nil))}
-	orders := &election.Topic{Partitions: []*election.Partition{{Leader: 0}, {Leader: 1}}}
+	orders := &election.Topic{Name: "orders", Partitions: []*election.Partition{{Leader: 0}, {Leader: 1}}}
 	image := &election.Image{Topics: election.Topics{}.With(orders)}
 
 	stored.warnOfLeaderless(image)
