@@ -111,6 +111,9 @@ type Disk = cluster.Disk
 // [audit.Report] has the remaining fields.
 type Report = audit.Report
 
+// FindingKind is the kind of a finding, such as "lost". [Report] lists them.
+type FindingKind = audit.Kind
+
 // UncheckedCluster is a cluster whose methods return errors, as [New] and [Cluster.Unchecked] return it. It has Addrs,
 // Bootstrap, Close and most other methods of [Cluster]. [Use] gives a test all of them. See [cluster.Cluster].
 type UncheckedCluster = cluster.Cluster

@@ -8,14 +8,15 @@ import (
 )
 
 // t stands for the *testing.T of the test into which a user copies an example. Examples use nothing else from outside their body.
-var t example
+// TestMain ends it, so that each example gets the verdict of a real test.
+var t = &example{}
 
-type example struct{}
+type example struct{ cleanups []func() }
 
-func (example) Helper()                           {}
-func (example) Cleanup(func())                    {}
-func (example) Logf(string, ...any)               {}
-func (example) Fatalf(format string, args ...any) { panic(fmt.Sprintf(format, args...)) }
+func (*example) Helper()                           {}
+func (e *example) Cleanup(f func())                { e.cleanups = append(e.cleanups, f) }
+func (*example) Logf(string, ...any)               {}
+func (*example) Fatalf(format string, args ...any) { panic(fmt.Sprintf(format, args...)) }
 
 // What was acknowledged with acks=all survives its leader.
 func ExampleNode_Crash() {

@@ -40,7 +40,7 @@ func ExampleCluster_Sent() {
 	c.Sent("orders", "order-001", nil)
 	producer.Close()
 
-	// Without this call of Audit, the loss would fail the test at its end.
+	c.Accept("lost") // Without this call, the loss would fail the test at its end.
 	fmt.Println("lost:", len(c.Audit().Lost()))
 	// Output: lost: 1
 }

@@ -26,6 +26,7 @@ func Example() {
 		kgo.RequiredAcks(kgo.LeaderAck()), kgo.DisableIdempotentWrite()) // acks=1
 	defer producer.Close()
 
+	c.Accept("lost") // Without this call, the loss would fail the test at its end.
 	accident := c.Accident(minikafka.CrashBeforeReplication, "orders", 0)
 	err := producer.ProduceSync(context.Background(), kgo.StringRecord("a book")).FirstErr()
 	fmt.Println("error:", err)
@@ -220,5 +221,8 @@ func TestMain(m *testing.M) {
 			panic(err)
 		}
 	}
-	os.Exit(m.Run())
+	m.Run()
+	for _, cleanup := range slices.Backward(t.cleanups) {
+		cleanup()
+	}
 }

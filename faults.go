@@ -63,6 +63,9 @@ func (c *Cluster) HoldReplication(topic string, partition int32) (release func()
 
 // Fault makes clients' requests fail, delays them, or loses their responses. Each [Fault] says
 // which requests it applies to. Faults survive broker restarts.
+//
+// The test fails if no request has matched any of the faults, unless they only [Observe], or the test has asked for their hits.
+// It also fails if a function of a fault panics.
 func (c *Cluster) Fault(all ...Fault) *FaultHandle {
 	c.t.Helper()
 	h, err := c.cluster.Fault(all...)
@@ -91,13 +94,16 @@ type FaultHandle struct {
 }
 
 // ID returns the number under which [Cluster.Status] lists the faults.
-func (f *FaultHandle) ID() int { return f.Status().ID }
+func (f *FaultHandle) ID() int { return f.handle.Status().ID }
 
 // Status describes the faults, and how often they have applied.
-func (f *FaultHandle) Status() FaultStatus { return f.handle.Status() }
+func (f *FaultHandle) Status() FaultStatus {
+	f.handle.Hits() // The status has them, so the test has asked.
+	return f.handle.Status()
+}
 
 // String returns [FaultHandle.Status] as text.
-func (f *FaultHandle) String() string { return f.Status().String() }
+func (f *FaultHandle) String() string { return f.handle.Status().String() }
 
 // Hits returns the number of requests that the faults have applied to.
 func (f *FaultHandle) Hits() int { return f.handle.Hits() }

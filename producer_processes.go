@@ -85,6 +85,8 @@ func (remoteTest) Sent(string, ...sent.Call) error { panic(adapter.Unavailable()
 
 func (remoteTest) Expect(auditor.Expectation) error { panic(adapter.Unavailable()) }
 
+func (remoteTest) Accept(...audit.Kind) error { panic(adapter.Unavailable()) }
+
 func (remoteTest) Audit([]string, ...auditor.Expectation) *audit.Report { panic(adapter.Unavailable()) }
 
 func (remoteTest) NoteSite(string)   {}

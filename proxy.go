@@ -4,6 +4,7 @@ import (
 	"log/slog"
 
 	"github.com/minikafka/minikafka/internal/audit/callsite"
+	"github.com/minikafka/minikafka/internal/engine"
 	"github.com/minikafka/minikafka/internal/engine/kafka"
 	"github.com/minikafka/minikafka/internal/engine/proxy"
 )
@@ -28,9 +29,10 @@ func ConnectWith(t TB, config ProxyConfig) *Cluster {
 	}
 	c, err := kafka.Connect(kafka.Config{ProxyConfig: config, Wait: proxy.Patience})
 	check(t, err)
+	engine.Of(c).BeginOwner()
 	t.Cleanup(func() {
 		t.Helper()
-		endTest(log, c, ending{})
+		endTest(log, c, engine.Ending{}, false)
 	})
 	own := view(c, t)
 	own.test.NoteSite(callsite.OfCaller())

@@ -12,10 +12,12 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/minikafka/minikafka/internal/audit/auditor"
 	"github.com/minikafka/minikafka/internal/audit/basis"
 	"github.com/minikafka/minikafka/internal/base/lists"
 	"github.com/minikafka/minikafka/internal/base/socket"
 	"github.com/minikafka/minikafka/internal/command/control"
+	"github.com/minikafka/minikafka/internal/engine"
 	"github.com/minikafka/minikafka/server/audit"
 )
 
@@ -30,6 +32,7 @@ func pageFlag(flags *pflag.FlagSet, page *string) {
 type auditFlags struct {
 	page       string    // where to write the result as HTML; "" for nowhere
 	failOn     kindsFlag // findings that are an error
+	accepted   kindsFlag // findings that are none
 	expected   expectations
 	allRecords bool
 }
@@ -37,16 +40,19 @@ type auditFlags struct {
 func (f *auditFlags) add(flags *pflag.FlagSet) {
 	pageFlag(flags, &f.page)
 	all := kindsFlag(audit.Kinds())
-	flags.Var(&f.failOn, "fail-on", "exit with 3 if the report has one of these `kinds` of findings: any, or a comma-separated choice of "+strings.ReplaceAll(all.String(), ",", ", "))
+	flags.Var(&f.failOn, "fail-on", "exit with 3 for a loss, and for these `kinds` of findings: any, or a comma-separated choice of "+strings.ReplaceAll(all.String(), ",", ", "))
+	flags.Var(&f.accepted, "accept", "do not fail for these `kinds` of findings, which are meant; lost includes read-then-lost and missing")
 	expectFlag(flags, &f.expected)
 	flags.BoolVar(&f.allRecords, "all-records", false, "with --json, list every record of each finding")
 }
 
-// send is ask, but also writes the page that was asked for, and fails if there is a
-// finding that --fail-on names.
+// send is ask, but also writes the page that was asked for, and makes the checks of --fail-on and --expect.
 func (f *auditFlags) send(cmd *cobra.Command, o *clientOptions, req control.Request) error {
 	req.Expected, req.AllRecords = f.expected, f.allRecords
-	var r audit.Report
+	var r struct {
+		audit.Report
+		IsBlank bool `json:"blank"`
+	}
 	resp, err := o.call(cmd.Context(), req, &r)
 	if err != nil {
 		return err
@@ -55,17 +61,35 @@ func (f *auditFlags) send(cmd *cobra.Command, o *clientOptions, req control.Requ
 	if err == nil && f.page != stdoutPage {
 		err = ignoreClosedPipe(o.print(cmd, resp))
 	}
-	if err == nil && f.fails(&r) {
-		err = &exitError{code: exitFound}
+	switch {
+	case err != nil:
+		return err
+	case len(f.failOn)+len(f.expected) > 0 && len(f.failing(&r.Report)) > 0:
+		f.explain(cmd.ErrOrStderr(), f.failing(&r.Report), o.json)
+		return &exitError{code: exitFound}
+	case len(f.failOn) > 0 && r.IsBlank:
+		return failure(errors.New(engine.NothingAudited))
 	}
-	return err
+	return nil
 }
 
-// fails reports whether a report has a finding that --fail-on names. Expected records that are missing count as lost.
-func (f *auditFlags) fails(r *audit.Report) bool {
-	missing := slices.Contains(f.failOn, audit.Lost) && len(r.Find(audit.Missing)) > 0
-	isMistake := func(found audit.Finding) bool { return !basis.NoCommit.IsIn(found.Cause) }
-	return missing || slices.ContainsFunc(r.Find(f.failOn...), isMistake)
+// failing returns the findings that fail a check: losses, differences from --expect, and those that --fail-on names.
+func (f *auditFlags) failing(r *audit.Report) []audit.Finding {
+	fails := func(found audit.Finding) bool {
+		isExpected := slices.ContainsFunc(f.expected, func(x auditor.Expectation) bool { return x.Topic == found.Topic })
+		isExtra := found.Kind == audit.Extra && isExpected && !auditor.IsInput(found.Producer)
+		isNamed := slices.Contains(f.failOn, found.Kind) && !basis.NoCommit.IsIn(found.Cause)
+		return engine.IsLossOfStored(&found) || found.Kind == audit.Missing || isExtra || isNamed
+	}
+	return engine.Unaccepted(lists.Filter(r.Findings, fails), f.accepted)
+}
+
+// explain says how to accept the findings that fail the command, unless --fail-on has asked for just that.
+func (f *auditFlags) explain(stderr io.Writer, failing []audit.Finding, asJSON bool) {
+	kinds := engine.KindsToAccept(engine.Unaccepted(failing, f.failOn))
+	if len(kinds) > 0 && !asJSON {
+		_, _ = fmt.Fprintf(stderr, "minikafka: the exit code is %d. If this is meant, add --accept %s.\n", exitFound, strings.Join(kinds, ","))
+	}
 }
 
 // writeReport writes a report to the file that a flag names, if it names one.
@@ -94,7 +118,7 @@ func ignoreClosedPipe(err error) error {
 	return err
 }
 
-// kindsFlag are the kinds of findings of --fail-on.
+// kindsFlag are the kinds of findings of --fail-on and --accept.
 type kindsFlag []audit.Kind
 
 func (k *kindsFlag) String() string {

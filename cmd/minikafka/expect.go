@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"maps"
 	"os"
 	"strconv"
 	"strings"
@@ -52,52 +51,18 @@ func readExpected(topic, path string) (auditor.Expectation, error) {
 	if err != nil {
 		return auditor.Expectation{}, err
 	}
-	if file.IsJSON && fixtures.IsJSONLines(path) {
-		return expectRecordsOrLines(topic, path, file, os.Stderr)
-	}
-	return expectFile(topic, file, fixtures.JSON{}, os.Stderr)
-}
-
-// expectRecordsOrLines reads a file *.jsonl that begins with a record. A program may send its records, or its lines as
-// they are. Those lines need not all be records.
-func expectRecordsOrLines(topic, path string, file fixtures.File, stderr io.Writer) (auditor.Expectation, error) {
-	aliases := map[string]log.Record{}
-	objects := fixtures.JSON{Parsed: func(object []byte, r cluster.Record) {
-		aliases[string(object)] = engine.Expectation(topic, r).Records[0]
-	}}
-	lines := file
-	lines.IsJSON = false
-	x, err := expectFile(topic, file, objects, stderr)
-	if err != nil {
-		warn(stderr, "%s: each whole line is expected as a value, because the file cannot be read as records: %v", path, err)
-		return expectFile(topic, lines, fixtures.JSON{}, stderr)
-	}
-	maps.Copy(aliases, x.Aliases)
-	x.Aliases = aliases
-	// JSON skips the space around an object, and blank lines, but a program that sends lines does not.
-	// A line that is too long to be read cannot have been sent whole.
-	_, _ = lines.Read(fixtures.Lines{}, fixtures.JSON{}, fixtures.MaxLineBytes, func(_ int, line cluster.Record) error {
-		object := bytes.TrimSpace(line.Value)
-		if len(object) == 0 {
-			x.Blanks++
-		}
-		if record, ok := aliases[string(object)]; ok {
-			aliases[string(line.Value)] = record
-		}
-		return nil
-	})
-	return x, nil
+	return expectFile(topic, file, os.Stderr)
 }
 
 // expectFile returns the expectation of all records in a file.
-func expectFile(topic string, file fixtures.File, objects fixtures.JSON, stderr io.Writer) (auditor.Expectation, error) {
+func expectFile(topic string, file fixtures.File, stderr io.Writer) (auditor.Expectation, error) {
 	x := auditor.Expectation{Topic: topic}
 	var ignored ignoredFields
-	objects.Ignored = ignored.add
-	objects.Plain = func(r cluster.Record) { allowOtherSpacing(&x, r.Value) }
+	objects := fixtures.JSON{Ignored: ignored.add, Plain: func(r cluster.Record) { allowOtherSpacing(&x, r.Value) }}
 	end := 0 // of the lines, without blank ones that an editor has left after them
 	line, err := file.Read(fixtures.Lines{}, objects, fixtures.MaxLineBytes, func(_ int, r cluster.Record) error {
-		if r.Key != nil || len(r.Headers) > 0 || bytes.Contains(r.Value, []byte("\n")) {
+		isTombstone := r.Value == nil && file.IsJSON
+		if isTombstone || r.Key != nil || len(r.Headers) > 0 || bytes.Contains(r.Value, []byte("\n")) {
 			x.Records = append(x.Records, engine.Expectation(topic, r).Records...)
 			return nil
 		}

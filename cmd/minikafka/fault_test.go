@@ -68,7 +68,7 @@ func TestFaultsFromAShell(t *testing.T) {
 		t.Errorf("%+v\nwant %s", all, want)
 	}
 	for _, line := range []string{
-		"fault add --help", "fault add --error -1 --json",
+		"fault add --help", "fault add --error -1 --json", "fault list 3",
 		"fault remove 1 2", "fault remove all", "fault remove all --json",
 	} {
 		must(line)

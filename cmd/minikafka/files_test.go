@@ -10,7 +10,6 @@ import (
 	"testing"
 
 	"github.com/minikafka/minikafka/internal/base/lists"
-	"github.com/minikafka/minikafka/internal/command/fixtures"
 	"github.com/minikafka/minikafka/server/cluster"
 )
 
@@ -68,42 +67,25 @@ func TestAllOptionsReadAFileAlike(t *testing.T) {
 	}
 }
 
-func TestExpectedLinesMayArriveWhole(t *testing.T) {
+func TestExpectReadsJSONLinesAsRecords(t *testing.T) {
 	t.Parallel()
 	const line = `{"key":"1","value":"book"}`
-	path := namedFile(t, "orders.jsonl", line+"\n")
-	for sent, want := range map[string]int{line: 0, line + " " + line: exitFound, "book": exitFound} {
-		c, env := clusterControl(t)
-		c.Produce("orders", 0, cluster.Values(strings.Fields(sent)...)...)
-		if code, stdout, _ := command(t, env, "audit", "--fail-on", "any", "--expect", "orders=@"+path); code != want {
-			t.Errorf("%s: exit %d, %s", sent, code, stdout)
-		}
-	}
-}
-
-func TestEachFileOfLinesCanBeExpected(t *testing.T) {
-	t.Parallel()
-	const first = `{"key":"1","value":"book"}`
-	c, env := clusterControl(t)
-	for topic, later := range map[string]string{
-		"no-record":   `{"id":2}`,
-		"no-json":     `{"value":`,
-		"no-object":   `7`,
-		"bad-time":    `{"value":"pen","time":"noon"}`,
-		"with-spaces": ` {"value":"pen"} `,
-		"blank":       ``,
+	for name, row := range map[string]struct {
+		file, text string
+		stored     cluster.Record
+		code       int
+	}{
+		"the record":            {"orders.jsonl", line, cluster.Record{Key: []byte("1"), Value: []byte("book")}, 0},
+		"its line":              {"orders.jsonl", line, cluster.Record{Value: []byte(line)}, exitFound},
+		"a line of a text file": {"orders.txt", line, cluster.Record{Value: []byte(line)}, 0},
+		"a tombstone":           {"orders.jsonl", `{"value":null}`, cluster.Record{}, 0},
+		"an empty value":        {"orders.jsonl", `{"value":null}`, cluster.Record{Value: []byte{}}, exitFound},
+		"an expected empty one": {"orders.jsonl", `{"value":""}`, cluster.Record{Value: []byte{}}, 0},
 	} {
-		lines := []string{first, later, first}
-		path := namedFile(t, "lines.jsonl", strings.Join(lines, "\n")+"\n")
-		audit := []string{"audit", "--fail-on", "any", "--expect", topic + "=@" + path}
-		c.CreateTopic(topic, 1)
-		c.Produce(topic, 0, cluster.Values(lines[:2]...)...)
-		if code, stdout, stderr := command(t, env, audit...); code != exitFound {
-			t.Errorf("%s, without the last line: exit %d, %s%s", topic, code, stdout, stderr)
-		}
-		c.Produce(topic, 0, cluster.Values(first)...)
-		if code, stdout, stderr := command(t, env, audit...); code != 0 {
-			t.Errorf("%s: exit %d, %s%s", topic, code, stdout, stderr)
+		c, env := clusterControl(t)
+		c.Produce("orders", 0, row.stored)
+		if code, stdout, _ := command(t, env, "audit", "--expect", "orders=@"+namedFile(t, row.file, row.text+"\n")); code != row.code {
+			t.Errorf("%s: exit %d, %s", name, code, stdout)
 		}
 	}
 }
@@ -118,20 +100,12 @@ func TestABadRecordIsNamed(t *testing.T) {
 		path := namedFile(t, "bad.jsonl", text)
 		for _, args := range [][]string{
 			{"explore", "--input", "orders=@" + path},
+			{"audit", "--expect", "orders=@" + path},
 			{"produce", "orders", "--format", "auto", "--file", path},
 		} {
 			if code, _, stderr := command(t, env, args...); code == 0 || !strings.Contains(stderr, says) {
 				t.Errorf("%s: exit %d, %s", args, code, stderr)
 			}
-		}
-		file, err := loadFile(path, fixtures.Lines{}, io.Discard)
-		if err != nil {
-			t.Fatal(err)
-		}
-		var warning strings.Builder
-		_, err = expectRecordsOrLines("orders", path, file, &warning)
-		if err != nil || !strings.Contains(warning.String(), says) {
-			t.Errorf("--expect of %q: %v, %s", text, err, &warning)
 		}
 	}
 }

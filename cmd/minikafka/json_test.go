@@ -28,7 +28,7 @@ var jsonCommands = []string{
 	"pause 2", "resume 2", "disk 2 slow-writes=1ms", "cut 1 2", "delay 1 0 5ms", "lose 2 1 0.1", "status", "heal", "split 2", "isolate 2", "heal", "disk 2",
 	// A loss for the audit.
 	"wait healthy", "hold orders/0", "produce orders pen --acks 1", "crash orders/0", "release orders/0", "expect orders=9", "audit --all-records", "unchecked",
-	"sent orders pen",
+	"sent orders pen", "accept lost",
 	"restart orders/0", "wait isr orders/0", "elect orders/0", "move orders/0 1", "disconnect 1",
 	"accident leader-moves orders/0", "accident list", "accident end 1", "accident wait 1", "accident check",
 	"shutdown 2", "power-off 1", "restart 1 2", "chaos 10s 7", "chaos 0", "add", "remove 0",

@@ -64,7 +64,7 @@ func TestEarlyClose(t *testing.T) {
 func (a advised) closeEarly(t *testing.T, c *minikafka.Cluster, id string) string {
 	if a.Name == "kafka-python" {
 		// Even its quickest close begins a flush, which races with the exit. A retriable error keeps the record in the buffer.
-		c.Fault(minikafka.Fault{APIs: []string{"Produce"}, Error: "NOT_ENOUGH_REPLICAS", Count: minikafka.Always})
+		c.Fault(minikafka.Fault{APIs: []string{"Produce"}, Error: "NOT_ENOUGH_REPLICAS", Count: minikafka.Always}).Hits()
 	}
 	a.program.Env = append(slices.Clip(a.program.Env), "NO_FLUSH=1")
 	p := a.start(t, c, "produce", append(a.safeSettings(), earlyCloses[a.Name].linger))

@@ -33,11 +33,11 @@ func BenchmarkSharedCluster(b *testing.B) {
 	// The cluster takes these steps for the commands of the packages for Python, Node and Java.
 	withCommands := func(t testing.TB, body func() string) {
 		test := engine.Of(c.Unchecked()).Owner()
-		defer test.End()
+		defer test.End(false)
 		if err := test.Sent(body(), sent.Call{ID: lastKey}); err != nil {
 			t.Fatal(err)
 		}
-		if verdict := test.NoLoss().String() + test.Unchecked().String(); verdict != "" {
+		if verdict := test.NoLoss().String() + test.Judge(engine.Ending{}).String(); verdict != "" {
 			t.Fatal(verdict)
 		}
 	}

@@ -208,6 +208,7 @@ func (b *books) keep(t *testing.T, random *rand.Rand, step func(*sender)) {
 		front = minikafka.Connect(t, brokers.Addrs()...)
 	}
 	test := minikafka.Use(t, front.Unchecked()) // Only its audit has the calls.
+	test.Accept("lost")                         // The books are compared with the audit.
 	producer := library.start(t, front.Addrs(), b.settings)
 
 	stop := make(chan struct{})

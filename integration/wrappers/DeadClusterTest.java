@@ -85,11 +85,6 @@ class DeadClusterTest {
         }
 
         @Test
-        void report() {
-            killAfter(kafka::report);
-        }
-
-        @Test
         void finishTest() {
             killAfter(kafka::finishTest);
         }
@@ -105,7 +100,7 @@ class DeadClusterTest {
     void onlyUncheckedCallsFail() {
         var failures = Map.of("expect()", DIED, "sentAfterACheck()", DIED, "sentInACallback()", DIED,
                 "sentAsACommand()", DIED);
-        Outcomes.require(4, failures, Unchecked.class, Checked.class);
+        Outcomes.require(3, failures, Unchecked.class, Checked.class);
     }
 
     @Test

@@ -93,6 +93,9 @@ class FirstTest {
         WrapperTest.assertFails("a book", kafka::finishTest);
         kafka.expect("orders", 1);
         kafka.report();
+        WrapperTest.assertFails("accept(\"lost\")", kafka::finishTest);
+        kafka.expect("orders", 1);
+        kafka.accept("lost");
         kafka.finishTest();
 
         Minikafka other = new Minikafka(Options.brokers(1));

@@ -57,6 +57,7 @@ class WrapperTest {
         assertEquals(2, kafka.report().find(Finding.Kind.MISSING).get(0).count());
         assertEquals(1, kafka.report().producers().get(0).acknowledged());
         assertFails("bills", kafka::requireNoLoss);
+        kafka.accept("missing");
     }
 
     @Test
@@ -140,7 +141,9 @@ class WrapperTest {
     @Test
     void secureClientMeetsAFault() throws Exception {
         assertEquals("SASL_SSL", kafka.clientProperties().get("security.protocol"));
-        kafka.fault(Fault.always(), Fault.delayAnswer(Fault.UNTIL_REMOVED)).remove();
+        Fault unused = kafka.fault(Fault.always(), Fault.delayAnswer(Fault.UNTIL_REMOVED));
+        assertEquals(0, unused.hits());
+        unused.remove();
         Fault fault = kafka.fault(Fault.api("Produce"), Fault.effect(Fault.Effect.LOSE_ANSWER));
         try (var producer = new KafkaProducer<>(kafka.clientProperties(), new StringSerializer(), new StringSerializer())) {
             producer.send(new ProducerRecord<>("orders", "a book")).get();

@@ -1,6 +1,6 @@
 // Clusters that die, and signals for the command: .ci/packages node.
 const assert = require('node:assert/strict')
-const { spawn } = require('node:child_process')
+const { spawn, spawnSync } = require('node:child_process')
 const { once } = require('node:events')
 const { existsSync, readFileSync } = require('node:fs')
 const { createInterface } = require('node:readline')
@@ -23,10 +23,10 @@ const steps = {
 }
 const failing = [
   'sent death', 'sent sent death', 'expect records death', 'sent audit sent death', 'sent death failedAudit',
-  'sentDuringAudit death',
+  'sentDuringAudit death', 'sent audit death',
 ]
 const passing = [
-  'death', 'sent audit death', 'expect requireNoLoss death', 'sent finishTest death', 'refusedSent refusedExpect death',
+  'death', 'expect requireNoLoss death', 'sent finishTest death', 'refusedSent refusedExpect death',
 ]
 
 for (const names of [...failing, ...passing]) {
@@ -36,6 +36,23 @@ for (const names of [...failing, ...passing]) {
     for (const name of names.split(' ')) await steps[name](kafka)
     if (failing.includes(names)) await assert.rejects(kafka.close(), /process has died.*not checked/)
     await kafka.close()
+  })
+}
+
+// Only the first call of sent is passed on at once, so the lost record is the second one.
+for (const [ending, code] of [['', 1], ["process.kill(process.pid, 'SIGKILL')", null]]) {
+  test(`the calls of an attached test that ends with "${ending}" are checked`, async () => {
+    const kafka = await Cluster.start({ brokers: 1, topics: ['orders:1'] })
+    const program = `require('minikafka').Cluster.attach().then(async (kafka) => {
+      await kafka.produce('orders', 'order-1')
+      kafka.sent('orders', 'order-1')
+      kafka.sent('orders', 'order-2')
+      ${ending}
+    })`
+    const { status, stderr } = spawnSync(process.execPath, ['-e', program], { env: { ...process.env, ...kafka.env }, encoding: 'utf8' })
+    const failure = await kafka.close().catch(String)
+    assert.equal(status, code)
+    assert.match(code ? stderr : failure, /Lost: "order-2"/)
   })
 }
 

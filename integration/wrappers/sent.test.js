@@ -36,6 +36,7 @@ test('only errors excuse a loss', withCluster(async (kafka) => {
   errors.forEach((error, i) => kafka.sent('orders', `error-${i}`, error))
   assert.match((await kafka.run('unchecked')).warnings[0], /no route/)
   results.forEach((result, i) => kafka.sent('orders', `result-${i}`, result))
+  await kafka.accept('lost')
   const { findings } = await kafka.audit()
   assert.deepEqual(findings.map((f) => [f.count, f.records.at(-1).value]), [[5, 'result-4']])
 }, orders))

@@ -110,6 +110,10 @@ def test_the_end_of_a_test(pytester):
             kafka.expect("orders", 1)
             kafka.audit()
 
+        def test_accepts(kafka):
+            kafka.expect("orders", 1)
+            kafka.accept("lost")
+
         def test_skips(kafka):
             kafka.expect("orders", 1)
             pytest.skip("no reason")
@@ -131,8 +135,9 @@ def test_the_end_of_a_test(pytester):
 
         def test_unused_fault(kafka):
             kafka.fault("Produce", topic="ordres", effect="lose-answer")
+            assert kafka.fault("Produce", topic="bills", effect="lose-answer").hits() == 0
         """
     )
     result = pytester.runpytest_subprocess("-p", "no:sugar", "-p", "no:asyncio", "-W", "error::UserWarning")
-    result.assert_outcomes(passed=7, failed=1, errors=2, skipped=1)
-    result.stdout.fnmatch_lines(["*ordres*never applied*", "FAILED *test_unmet*", "ERROR *after_teardown*", "ERROR *in_shared*"])
+    result.assert_outcomes(passed=6, failed=3, errors=2, skipped=1)
+    result.stdout.fnmatch_lines(["*ordres*never matched*", "FAILED *test_unmet*", "FAILED *test_looks*", "ERROR *after_teardown*", "ERROR *in_shared*"])

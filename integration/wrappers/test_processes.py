@@ -44,7 +44,7 @@ def take(steps, kafka):
 @pytest.mark.parametrize("steps, fails", [
     ("sent", True), ("sent sent", True), ("expect", True), ("sent records", True), ("sent audit sent", True),
     ("[sent]", True), ("[expect]", True), ("[sent,records]", True), ("sent sent [audit]", True),
-    ("", False), ("sent audit", False), ("[sent] audit", False), ("sent [require_no_loss]", False),
+    ("sent audit", True), ("", False), ("[sent] require_no_loss", False), ("sent [require_no_loss]", False),
     ("expect require_no_loss", False), ("sent finish_test", False), ("refused_sent refused_expect", False),
 ])  # fmt: skip
 def test_a_death_fails_only_unchecked_calls(steps, fails):
@@ -124,6 +124,7 @@ def test_calls_of_forks_count_and_start_no_command(kafka, monkeypatch):
     in_fork(kafka.topics)
     for worker in workers:
         worker.join(120)
+    kafka.accept("lost")
     report = kafka.audit()
     assert "Sends reported: 3 succeeded, 6000 failed." in str(report)
     assert sum(finding["count"] for finding in report.lost) == 3
@@ -142,6 +143,7 @@ def test_calls_of_a_fork_have_an_order_and_a_cluster(kafka):
 
     kafka.create_topic("orders")
     with Cluster(brokers=1, topics=["orders:1"]) as other:
+        other.accept("lost")
         in_fork(send)
         assert [finding["kind"] for finding in kafka.audit().findings] == ["reordered"]
         assert [finding["count"] for finding in other.audit().lost] == [2]
@@ -373,3 +375,20 @@ def test_explore_needs_no_pytest(pytester):
     """)
     result = pytester.run(sys.executable, "-m", "unittest", "test_plain", timeout=300)
     result.stderr.fnmatch_lines(["KeyError: 'no book'", "*fails without faults*", '*Lost: "order-2"*'])
+
+
+@pytest.mark.parametrize("last_id, code", [("order-2", 0), ("order-3", 1)])
+def test_calls_are_checked_without_a_close(pytester, last_id, code):
+    program = pytester.makepyfile(f"""
+        import minikafka
+
+        def sell():
+            kafka = minikafka.Cluster(brokers=1, topics=["orders:1"])
+            kafka.produce("orders", "order-1", "order-2")
+            kafka.sent("orders", "order-1")
+            kafka.sent("orders", "{last_id}")
+
+        sell()
+    """)
+    result = pytester.runpython(program)
+    assert (result.ret, 'Lost: "order-3"' in result.stderr.str()) == (code, bool(code))

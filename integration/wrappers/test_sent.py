@@ -23,7 +23,7 @@ def test_findings(kafka: Cluster) -> None:
     kafka.produce("orders", "order-2", '{"id": "order-1"}')
     assert [(f["kind"], f["records"][0]["value"]) for f in kafka.audit().findings] == [("lost", ODD), ("reordered", "order-1")]
     kafka.sent("orders", "order-4")
-    with pytest.raises(AssertionError, match=r'^test_sent.py:\d+: Lost: .*"order-4"'):
+    with pytest.raises(AssertionError, match=r'^test_sent.py:\d+: Lost: .*"order-4"(?s:.*)call accept\("lost"\)'):
         kafka.finish_test()
 
 
@@ -34,6 +34,7 @@ def test_many_calls_of_several_threads(kafka: Cluster) -> None:
 
     with ThreadPoolExecutor() as pool:
         list(pool.map(send, range(4)))
+    kafka.accept("lost")
     assert "Sends reported: 4 succeeded, 59996 failed." in str(kafka.audit())
 
 
@@ -61,6 +62,7 @@ def test_only_errors_excuse_a_loss(kafka: Cluster) -> None:
         kafka.sent("orders", f"result-{i}", result)
     for i, error in enumerate(errors):
         kafka.sent("orders", f"error-{i}", error)
+    kafka.accept("lost")
     assert [(f["count"], f["records"][-1]["value"]) for f in kafka.audit().findings] == [(5, "result-4")]
 
 

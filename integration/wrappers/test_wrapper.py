@@ -49,6 +49,7 @@ def test_expect(kafka: Cluster) -> None:
     assert kafka.audit().producers[0]["acknowledged"] == 2
     with pytest.raises(AssertionError, match="bills"):
         kafka.require_no_loss()
+    kafka.accept("missing")
 
 
 def test_accident(kafka: Cluster) -> None:

@@ -52,6 +52,7 @@ test('expect', withCluster(async (kafka) => {
   const report = await kafka.audit()
   assert.deepEqual([report.find('missing')[0].count, report.producers[0].acknowledged], [2, 2])
   await assert.rejects(kafka.requireNoLoss(), /bills/)
+  await kafka.accept('missing')
 }, { topics: ['orders:1', 'bills:1'] }))
 
 test('accident', withCluster(async (kafka) => {

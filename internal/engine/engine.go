@@ -71,6 +71,9 @@ type Engine interface {
 
 	// PartitionCount returns the number of a topic's partitions.
 	PartitionCount(ctx context.Context, topic string) (int, error)
+	// FinishProducing waits until the brokers have handled the requests that were sent to them with acks=0, unless a
+	// fault holds them up. Without [SeeInside] it does nothing.
+	FinishProducing()
 	// FinishReplication waits until the records that have just been sent to some topics are below their high watermarks,
 	// unless a fault holds them back. Without [SeeInside] it does nothing. With it, it fails for an unknown topic.
 	FinishReplication(topics ...string) error

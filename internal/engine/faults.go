@@ -2,6 +2,7 @@ package engine
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/minikafka/minikafka/internal/base/lists"
 	"github.com/minikafka/minikafka/server/cluster"
@@ -24,8 +25,45 @@ func (s *Stage) AddFault(all ...faults.Fault) (cluster.FaultHandle, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", cluster.ErrArgument, err)
 	}
-	s.Owner().watch(h, all)
+	owner := s.Owner()
+	defer owner.lock()()
+	owner.faults = append(slices.DeleteFunc(owner.faults, isHarmless), h)
 	return faultHandle{h, s}, nil
+}
+
+// isHarmless reports whether a fault can no longer fail its test.
+func isHarmless(h *faults.Handle) bool { return h.Status().Left == 0 && !h.IsIdle() && h.Panic() == "" }
+
+// NoteFault records that the test has added a fault. [Stage.AddFault] assumes that the owner has.
+func (t *Test) NoteFault(id int) {
+	owner := t.stage.Owner()
+	defer t.lock()()
+	if i := slices.IndexFunc(owner.faults, func(h *faults.Handle) bool { return h.Status().ID == id }); i >= 0 {
+		t.faults = append(t.faults, owner.faults[i])
+		owner.faults = slices.Delete(owner.faults, i, i+1)
+	}
+}
+
+// FailedFault returns why a fault of the test could not do its job, or "". Without mustMatch, only a panic counts.
+func (t *Test) FailedFault(mustMatch bool) string {
+	unlock := t.lock()
+	all := slices.Clone(t.faults)
+	unlock()
+	for _, h := range all {
+		if mustMatch && h.IsIdle() {
+			t.stage.FinishProducing()
+		}
+		status := h.Status()
+		switch {
+		case h.Panic() != "":
+			return fmt.Sprintf("minikafka: a function of fault %d (%s) has panicked: %s", status.ID, status.Fault, h.Panic())
+		case mustMatch && h.IsIdle():
+			return fmt.Sprintf("minikafka: fault %d (%s) never matched a request.\n"+
+				"Check its names, and add it before a Kafka client sends the request.\n"+
+				"If it need not apply, ask for its hits.", status.ID, status.Fault)
+		}
+	}
+	return ""
 }
 
 // FaultHandles returns the handles of all faults that have not been removed.
@@ -37,6 +75,20 @@ func (s *Stage) FaultHandles() []cluster.FaultHandle {
 type faultHandle struct {
 	*faults.Handle
 	stage *Stage
+}
+
+// Hits leaves it to the caller whether the fault had to apply.
+func (h faultHandle) Hits() int {
+	h.Excuse()
+	return h.Handle.Hits()
+}
+
+// Remove first lets the requests with acks=0 arrive that were sent before, if the fault has matched none yet.
+func (h faultHandle) Remove() {
+	if h.IsIdle() && h.stage.Engine != nil {
+		h.stage.FinishProducing()
+	}
+	h.Handle.Remove()
 }
 
 func (h faultHandle) Wait(n int) error {

@@ -2,6 +2,7 @@ package engine
 
 import (
 	"maps"
+	"slices"
 	"strings"
 	"time"
 
@@ -48,20 +49,48 @@ func (s *Stage) IsShared() bool {
 	return !s.tests.past.ended.IsZero()
 }
 
+// BeginOwner says that the owner is a test, which asks for its verdict.
+func (s *Stage) BeginOwner() {
+	s.tests.mu.Lock()
+	defer s.tests.mu.Unlock()
+	s.tests.ownerIsTest = true
+}
+
+// AwaitsVerdict reports whether a verdict will depend on the cluster's last report.
+func (s *Stage) AwaitsVerdict() bool {
+	owner := s.Owner()
+	defer owner.lock()()
+	return s.RequireNoLoss || len(s.tests.open) > 0 || (s.tests.ownerIsTest && !owner.isEnding)
+}
+
+func (s *Stage) openTests() []*Test {
+	s.tests.mu.Lock()
+	defer s.tests.mu.Unlock()
+	return slices.Collect(maps.Keys(s.tests.open))
+}
+
+// beginEnd reports whether all tests that overlap with this one have come to their ends.
+func (t *Test) beginEnd(alone bool) (isLast bool) {
+	owner := t.stage.Owner()
+	defer t.lock()()
+	t.isEnding = true
+	for other := range t.stage.tests.open {
+		isWaiting := alone && other.waitsFor(t)
+		if !other.isEnding && !isWaiting {
+			return false
+		}
+	}
+	return !t.stage.tests.ownerIsTest || owner.isEnding
+}
+
 // End forgets what the test has set up. Tests that begin later ignore its records, and the findings that it has seen.
-func (t *Test) End() { t.end(false) }
-
-// EndAlone is [Test.End] for a test that has not run beside another one. The other open tests are its parents, or wait in
-// t.Parallel. Those that wait ignore the findings that it has caused and seen.
-func (t *Test) EndAlone() { t.end(true) }
-
-func (t *Test) end(alone bool) {
+// alone is [Ending.IsAlone]. The tests that wait then ignore the findings that it has caused and seen.
+func (t *Test) End(alone bool) {
 	s := t.stage
 	owner := s.Owner()
 	if t == owner {
 		s.Ledger.ForgetExpectations()
 	}
-	t.endSent()
 	skip := s.Ledger.FromNow(s.Peek)
 	accidents := len(s.happenedSoFar())
 	defer t.lock()()
@@ -82,13 +111,10 @@ func (t *Test) end(alone bool) {
 		s.Ledger.EndTests()
 	}
 	t.past = s.tests.past
-	t.expected = nil
-	t.site = ""
-	t.seen = seen{}
-	t.seenFailing = seen{}
-	t.warned = seen{}
-	t.caused = nil
-	t.pending = pending{}
+	for _, calls := range t.sent {
+		calls.End()
+	}
+	t.progress = progress{}
 }
 
 // endOfFinishedTests is the time before which all events belong to finished tests, whichever of the open tests asks.
@@ -110,10 +136,9 @@ func (t *Test) waitsFor(running *Test) bool {
 	return t.name != "" && !strings.HasPrefix(running.name+"/", t.name+"/")
 }
 
-// see records that the test has seen the findings of a report. The caller holds the lock.
-func (t *Test) see(r *audit.Report) {
+// passOn keeps later tests from answering for the findings of a report. The caller holds the lock.
+func (t *Test) passOn(r *audit.Report) {
 	t.seen = t.seen.with(seenIn(r))
-	t.seenFailing = t.seenFailing.with(failingIn(r))
 	caused := maps.Clone(r.Basis.Origins)
 	for _, f := range r.Findings {
 		// A finding has the time of its first record, which an earlier test may have seen.

@@ -14,8 +14,7 @@ import (
 type seen struct {
 	// counts decide how many records of a finding are left.
 	counts basis.Origins
-	// names help to choose the records that such a finding still names, and stand in for the origins that the findings
-	// of Sent lack. They are counted by [nameOf].
+	// names help to choose the records that such a finding still names. They are counted by [nameOf].
 	names map[uint64]int64
 }
 
@@ -44,11 +43,6 @@ func originsOf(findings []audit.Finding) (sum basis.Origins) {
 
 func seenIn(r *audit.Report) seen { return seen{counts: r.Basis.Origins, names: namesIn(r.Findings)} }
 
-// seenOf is seenIn for some of a report's findings.
-func seenOf(findings []audit.Finding) seen {
-	return seen{counts: originsOf(findings), names: namesIn(findings)}
-}
-
 // failingIn is seenIn for the findings that fail [Test.NoLoss], without their names.
 func failingIn(r *audit.Report) seen { return seen{counts: originsOf(r.Find(failing...))} }
 
@@ -69,30 +63,6 @@ func union[K comparable](a, b map[K]int64) map[K]int64 {
 		both[key] = max(both[key], n)
 	}
 	return both
-}
-
-// without returns what has none of the other's origins and names.
-func (s seen) without(other seen) seen {
-	return seen{counts: withoutKeys(s.counts, other.counts), names: withoutKeys(s.names, other.names)}
-}
-
-func withoutKeys[K comparable](all, unwanted map[K]int64) map[K]int64 {
-	rest := maps.Clone(all)
-	for key := range unwanted {
-		delete(rest, key)
-	}
-	return rest
-}
-
-// hasAllOf reports whether each record of a finding was seen. With calls of Sent, the counts alone cannot show that:
-// a finding about ids has no origins, and any other one still has those of the records that have an id.
-func (s seen) hasAllOf(f *audit.Finding) bool {
-	var count int64
-	for key, n := range f.Basis.Origins {
-		count += min(n, s.counts[key])
-	}
-	isNew := func(r audit.Record) bool { return s.names[nameOf(f.Topic, r)] == 0 }
-	return (len(f.Basis.Origins) == 0 || count >= f.Count) && !slices.ContainsFunc(f.All, isNew)
 }
 
 func (s seen) hasPartOf(f *audit.Finding) bool {

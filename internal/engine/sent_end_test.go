@@ -1,15 +1,12 @@
 package engine_test
 
 import (
-	"slices"
-	"strings"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/minikafka/minikafka"
 	"github.com/minikafka/minikafka/internal/engine"
-	"github.com/minikafka/minikafka/internal/testkit/faketest"
 )
 
 // losing returns a step whose records are acknowledged, and then lost.
@@ -41,6 +38,8 @@ func failingWithCopies(id string) func(stage) {
 
 func looking(c stage) { c.Audit() }
 
+func acceptingLoss(c stage) { c.Accept("lost") }
+
 // These are parts of the warnings that Sent gives for a duplicate, and if no send has succeeded.
 const (
 	warning   = "more often than they were sent"
@@ -57,20 +56,25 @@ func TestNextCheckAfterSent(t *testing.T) {
 		// fails and logs are those of the test with these steps. next is a part of the failure of the next check, or "".
 		fails, logs, next string
 	}{
-		"a loss without an id":        {steps: steps{losePen, store, one}, next: `Lost: "a pen"`},
+		"a loss without an id":        {steps: steps{losePen, store, one}, fails: `Lost: "a pen"`},
 		"a loss that was asked for":   {steps: steps{losePen, store, one, looking}},
-		"a loss after the last look":  {steps: steps{one, looking, losing("order-1")}, next: `Lost: "order-1"`},
+		"a loss after the last look":  {steps: steps{one, looking, losing("order-1")}, fails: `Lost: "order-1"`},
 		"a loss that fails its test":  {steps: steps{losing("order-1"), one}, fails: "Lost"},
 		"a loss that an error covers": {steps: steps{loseTwo, failed, store, one}},
-		"a loss beside a covered one": {steps: steps{losing("order-2", "a pen"), failed, store, one}, next: "a pen"},
-		"a loss after a covered one":  {steps: steps{loseTwo, failed, store, one, looking, losePen}, next: "a pen"},
+		"a loss beside a covered one": {steps: steps{losing("order-2", "a pen"), failed, store, one}, fails: "a pen"},
+		"a loss after a covered one":  {steps: steps{loseTwo, failed, store, one, looking, losePen}, fails: "a pen"},
 		"a covered loss after a look": {steps: steps{losePen, looking, loseTwo, failed, store, one}},
-		"a loss beside a warning":     {steps: steps{duplicate, one, losePen}, logs: warning, next: `Lost: "a pen"`},
+		"an accepted loss":            {steps: steps{acceptingLoss, losing("order-1", "a pen"), one}},
 
-		"a duplicate with a warning": {steps: steps{duplicate, one}, logs: warning},
+		"an equal copy":              {steps: steps{duplicate, one}, fails: `call Accept("duplicated")`},
+		"a copy that was asked for":  {steps: steps{duplicate, one, looking}},
+		"a look before the call":     {steps: steps{duplicate, looking, one}},
+		"a copy after a look":        {steps: steps{store, one, looking, resending("order-2"), succeeded("order-2")}, fails: "order-2"},
+		"a copy that was deleted":    {steps: steps{duplicate, one, func(c stage) { c.EmptyTopic("orders") }}, fails: "Duplicated"},
+		"two events with one id":     {steps: steps{sendingValue("order-1 a"), sendingValue("order-1 b"), one}, logs: warning},
 		"a duplicate without an id":  {steps: steps{resending("a pen"), store, one}, next: `Duplicated: "a pen"`},
 		"a duplicate with two calls": {steps: steps{duplicate, one, one}},
-		"a duplicate with an error":  {steps: steps{store, one, resending("order-2"), failed}},
+		"a duplicate with an error":  {steps: steps{store, one, resending("order-2"), failed}, logs: warning},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -109,9 +113,10 @@ func TestNextCheckAfterSentOfTheOwner(t *testing.T) {
 		steps steps
 		fails bool
 	}{
-		"a loss without an id":        {steps{losing("a pen"), store, one}, true},
+		"a loss without an id":        {steps{losing("a pen"), store, one, looking}, false},
+		"a duplicate without an id":   {steps{resending("a pen"), store, one}, true},
 		"a loss that an error covers": {steps{losing("order-2"), refused("order-2"), store, one}, false},
-		"a duplicate with a warning":  {steps{resending("order-1"), one}, false},
+		"a copy that was asked for":   {steps{resending("order-1"), one, looking}, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -121,70 +126,14 @@ func TestNextCheckAfterSentOfTheOwner(t *testing.T) {
 				for _, step := range row.steps {
 					step(c)
 				}
-				if u := owner.Unchecked(); u.Unmet != "" {
+				if u := owner.Judge(engine.Ending{}); u.Unmet != "" {
 					t.Fatal(u.Unmet)
 				}
-				owner.End()
+				owner.End(false)
 				if u := owner.NoLoss(); (u.Unmet != "") != row.fails {
 					t.Errorf("the next check says %q, want a failure: %t", u.Unmet, row.fails)
 				}
-				owner.End()
-			}
-		})
-	}
-}
-
-func TestLastCheckOfStartFindsADuplicateWithAWarning(t *testing.T) {
-	t.Parallel()
-	type steps = []func(stage)
-	type tests = []sharingTest
-	one, two := succeeded("order-1"), succeeded("order-2")
-	duplicate, strict := resending("order-1"), minikafka.RequireNoLoss()
-	warnedOf := func(parts ...steps) sharingTest { return sharingTest{steps: slices.Concat(parts...), logs: warning} }
-	warned := warnedOf(steps{duplicate, one})
-	asked := sharingTest{steps: steps{resending("order-2"), two, looking}}
-	twoEvents := steps{sendingValue("order-1 a"), sendingValue("order-1 b"), one}
-	twoCalls := steps{resending("order-2"), two, two}
-	inSubtest := func(c stage) { warned.run(t, c.Unchecked()) }
-	empty := func(c stage) { c.EmptyTopic("orders") }
-	// The other test begins before the duplicate, and ends after the test that is warned of it.
-	overlapping := &faketest.T{}
-	var other *minikafka.Cluster
-	beginOther := func(c stage) { other = minikafka.Use(overlapping, c.Unchecked()) }
-	lookInOther := func(stage) { other.Audit() }
-	endOther := sharingTest{steps: steps{func(stage) { overlapping.End() }}}
-	const found = `Duplicated: "order-1" in`
-	for name, row := range map[string]struct {
-		tests tests
-		fails string
-	}{
-		"only a warning":                    {tests{warned}, found},
-		"later tests are not shown it":      {tests{warned, {steps: steps{looking}, option: strict}}, found},
-		"a later test asks for its own":     {tests{warned, asked}, found},
-		"an earlier test asks for its own":  {tests{asked, warned}, found},
-		"the test asks for it":              {tests{asked}, ""},
-		"the test asks before its call":     {tests{warnedOf(steps{duplicate, looking, one})}, ""},
-		"an enclosing test asks for it":     {tests{{steps: steps{inSubtest, looking}}}, ""},
-		"the test fails for it":             {tests{{steps: warned.steps, option: strict, fails: found}}, ""},
-		"only the calls show a duplicate":   {tests{warnedOf(twoEvents)}, ""},
-		"two calls explain the audit's one": {tests{warnedOf(twoCalls, twoEvents)}, ""},
-		"two calls explain a deleted one":   {tests{warnedOf(twoCalls, steps{empty})}, ""},
-		"one call does not explain it":      {tests{warnedOf(steps{duplicate, one, empty})}, found},
-		"a parallel test asks for it":       {tests{warnedOf(steps{beginOther, duplicate, one, lookInOther}), endOther}, ""},
-		"two calls explain a later one":     {tests{warnedOf(steps{duplicate, one, looking}, twoCalls)}, ""},
-	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			r := &faketest.T{}
-			faketest.Run(func() {
-				suite := start(r, minikafka.RequireNoLoss(), minikafka.Topic("orders", 1))
-				for _, test := range row.tests {
-					test.run(t, suite.Unchecked())
-				}
-			})
-			r.End()
-			if !strings.Contains(r.Failure, row.fails) || (r.Failure == "") != (row.fails == "") {
-				t.Errorf("the suite has failed with %q, want %q", r.Failure, row.fails)
+				owner.End(false)
 			}
 		})
 	}

@@ -49,6 +49,7 @@ func TestSentAdvisesAConfigOnlyIfItHelps(t *testing.T) {
 			client := newProducer(c, append(row.options, kgo.RecordPartitioner(kgo.ManualPartitioner()))...)
 			row.play(c, func(records ...*kgo.Record) error { return client.ProduceSync(t.Context(), records...).FirstErr() })
 
+			c.Accept("lost")
 			r := c.Audit()
 			if len(r.Findings) != 1 || !strings.Contains(r.Findings[0].Remedy, row.remedy) || r.Findings[0].SafeConfigFor != row.config {
 				t.Errorf("want one finding with the remedy %q and the config of %q, got:\n%v", row.remedy, row.config, r)
@@ -64,6 +65,7 @@ func TestOneIDMayGoToTwoTopics(t *testing.T) {
 		journal := []*kgo.Record{{Topic: "journal", Value: []byte("order-1")}, {Topic: "journal", Value: []byte("order-2")}}
 		c.Sent("journal", passed, newProducer(c).ProduceSync(t.Context(), journal...).FirstErr())
 		c.Sent("orders", "order-1", nil)
+		c.Accept("lost")
 
 		r := c.Audit()
 		if lost := r.Lost(); len(lost) != 1 || strings.Contains(lost[0].Remedy, "journal") != wantHint {

@@ -30,6 +30,7 @@ type visit struct {
 func runVisit(t *testing.T, opts []minikafka.Option, play func(visit)) (report *minikafka.Report) {
 	synctest.Test(t, func(t *testing.T) {
 		c := minikafka.Start(t, append([]minikafka.Option{minikafka.Topic("orders", 1), minikafka.InMemory(), minikafka.LogLevel(slog.LevelError)}, opts...)...)
+		c.Accept("lost")
 		play(visit{c, t})
 		synctest.Wait()
 		report = c.Audit()
@@ -290,6 +291,7 @@ func TestMissingRecordShowsAnotherAddress(t *testing.T) {
 		_, err = rawclient.New(conn, "shop").Request(&kmsg.MetadataRequest{Version: 9})
 		check(t, errors.Join(err, conn.Close()))
 		c.ExpectCount("orders", 2)
+		c.Accept("missing")
 
 		text := c.Audit().String()
 		if strings.Contains(text, "advertised the address "+c.Addrs()[0]) != isShown {

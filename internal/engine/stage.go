@@ -29,7 +29,7 @@ type Stage struct {
 	OwnBrokers bool
 	// IsCutOff reports whether a broker cannot reach the active controller. It is nil if the engine cannot tell.
 	IsCutOff func(broker int32) bool
-	// RequireNoLoss is set if every Go test that uses the cluster has that option.
+	// RequireNoLoss is set if that option holds for every Go test that uses the cluster, and for its Close.
 	RequireNoLoss bool
 	// Repeated is set in the runs of an explored test after the first, and AskedFirstRun once the test has asked about that.
 	Repeated, AskedFirstRun atomic.Bool

@@ -26,27 +26,30 @@ type Test struct {
 
 	// The mutex of the stage's tests guards the following.
 	past           past
-	expected       []auditor.Expectation // those of the owner are in the ledger instead, and count for every report
-	seen           seen
-	seenFailing    seen                   // only the findings that fail NoLoss
-	warned         seen                   // the duplicates that a warning of Sent has stood for
-	caused         basis.Origins          // only those that have arisen since it began
-	sent           map[string]*sent.Calls // by topic
 	idsVisible     bool
-	site           string // see [Test.NoteSite]
 	framework      string // see [Test.NoteFramework]
 	hasShownGroups bool   // see [Test.NoteFailure]
-	pending
+	progress
 }
 
-// pending is what [Test.Unchecked] has yet to look at.
-type pending struct {
-	topics  []string // those with an expectation since the last audit
-	faults  []*faults.Handle
-	cutOff  []int32 // brokers that a wait for a leader has returned although they were cut off
-	repeat  bool    // NoLoss has passed before an accident was over
-	hasSent bool    // Sent was called
-	expects bool    // Expect was called
+// progress is what [Test.End] forgets.
+type progress struct {
+	expected []auditor.Expectation  // those of the owner are in the ledger instead, and count for every report
+	topics   []string               // those with a call of [Test.Expect]
+	sent     map[string]*sent.Calls // by topic
+	accepted []audit.Kind
+	faults   []*faults.Handle
+	cutOff   []int32 // brokers that a wait for a leader has returned although they were cut off
+	site     string  // see [Test.NoteSite]
+
+	seen        seen // what later tests inherit
+	seenFailing seen // only what was seen as a finding that can fail a test
+	seenSurplus map[surplus]int64
+	caused      basis.Origins // the part of seen that has arisen since it began
+
+	repeat     bool // NoLoss has passed before an accident was over
+	isInformed bool // It has got a report or warnings since its last promise.
+	isEnding   bool // Its verdict has begun.
 }
 
 // tests are the tests of a stage.
@@ -55,8 +58,9 @@ type tests struct {
 	named map[string]*Test
 	open  map[*Test]bool // those that have begun and not ended, without the owner
 	past  past           // at the latest end of a test
-	// onlyWarned is the part of past.seen that no test has really seen: duplicates that Sent has warned of.
-	onlyWarned seen
+	// ownerIsTest is set if the owner is a test itself, and so overlaps with all others.
+	ownerIsTest bool
+	accepted    []audit.Kind // see [Stage.AcceptAlways]
 }
 
 // Owner returns the test or the suite that has started the cluster.
@@ -103,8 +107,19 @@ func (t *Test) latestSite() string {
 func (t *Test) Expect(x auditor.Expectation) error {
 	isOwner := t == t.stage.Owner()
 	defer t.lock()()
-	t.expects = true
-	return t.expect(x, isOwner)
+	if err := t.expect(x, isOwner); err != nil {
+		return err
+	}
+	if !slices.Contains(t.topics, x.Topic) {
+		t.topics = append(t.topics, x.Topic)
+	}
+	t.isInformed = false
+	return nil
+}
+
+func (t *Test) expectedTopics() []string {
+	defer t.lock()()
+	return slices.Clone(t.topics)
 }
 
 // expect is [Test.Expect] for a caller that holds the lock.
@@ -112,29 +127,25 @@ func (t *Test) expect(x auditor.Expectation, isOwner bool) error {
 	s := t.stage
 	x = t.past.since(x)
 	if isOwner {
-		if err := s.Expect(x); err != nil {
-			return err
-		}
-	} else {
-		if err := s.Ledger.CheckExpectation(x); err != nil {
-			return err
-		}
+		return s.Expect(x)
+	}
+	err := s.Ledger.CheckExpectation(x)
+	if err == nil {
 		t.expected = append(t.expected, x)
 	}
-	if !slices.Contains(t.topics, x.Topic) {
-		t.topics = append(t.topics, x.Topic)
-	}
-	return nil
+	return err
 }
 
 // Audit makes a report for the test to look at, on all topics or on some. The expectations count only for this report.
 func (t *Test) Audit(topics []string, expected ...auditor.Expectation) *audit.Report {
-	t.noteAudit()
 	r := t.Report(expected...)
+	unlock := t.lock()
+	t.isInformed = true
+	t.repeat = t.repeat && len(topics) > 0
+	unlock()
 	if len(topics) > 0 {
-		return t.Show(r.Only(topics...))
+		r = r.Only(topics...)
 	}
-	t.setRepeat(false)
 	return t.Show(r)
 }
 
@@ -174,6 +185,5 @@ func (t *Test) Show(r *audit.Report) *audit.Report {
 	}
 	defer t.lock()()
 	t.see(r)
-	t.excuseWarned(r)
 	return own
 }

@@ -61,6 +61,7 @@ func record(t *testing.T, m mistake) map[string]run.Result {
 		test := func(ctx context.Context, r *explore.TestRun) error {
 			c := minikafka.Start(t, minikafka.Brokers(3), minikafka.Topic("orders", 1), minISR("2"))
 			defer c.Close()
+			c.Accept("lost") // The verdict decides.
 			err := r.Begin(c.Unchecked())
 			client := producer(t, c)
 			defer client.Close()

@@ -31,7 +31,7 @@ const accident = (cluster, id) => warnOfUnknown({
 /** @type {(cluster: api.Cluster, id: number) => api.Fault} */
 const fault = (cluster, id) => warnOfUnknown({
   async wait(hits = 1) { await cluster.run('fault', 'wait', id, hits) },
-  async hits() { return byId(await cluster.run('fault', 'list'), id)?.hits ?? 0 },
+  async hits() { return byId(await cluster.run('fault', 'list', id), id)?.hits ?? 0 },
   async remove() { await cluster.run('fault', 'remove', id) },
 }, 'Fault')
 

@@ -53,8 +53,10 @@ export class Cluster extends Closable {
   finishTest(): Promise<void>
   /** Says what the send of the record that contains id has returned. Without an error, it must be in the topic, once. */
   sent(topic: string, id: string, error?: unknown): void
-  /** Says how many records, or which ones, must arrive. If some are missing, the test fails unless it calls audit later. */
+  /** Says how many records, or which ones, must arrive. If some are missing or extra, the test fails. */
   expect(topic: string, records: number | Records, ...more: Data[]): Promise<void>
+  /** Says that the test causes findings of some kinds on purpose, such as 'lost', so that they do not fail it. */
+  accept(...kinds: Finding['kind'][]): Promise<void>
   /** Reports which records were lost, duplicated or reordered, and why. */
   audit(...topics: string[]): Promise<Report>
   /**
@@ -390,10 +392,10 @@ export interface Transaction {
 /** The first word of a command. */
 export type Verb =
   // Generated verbs: go test ./cmd/minikafka/packages -update
-  | 'accident' | 'add' | 'audit' | 'chaos' | 'crash' | 'cut' | 'delay' | 'disconnect' | 'disk' | 'elect'
-  | 'events' | 'expect' | 'fault' | 'groups' | 'heal' | 'hold' | 'isolate' | 'lose' | 'move' | 'pause'
-  | 'power-off' | 'produce' | 'records' | 'release' | 'remove' | 'restart' | 'resume' | 'sent' | 'shutdown' | 'split'
-  | 'stats' | 'status' | 'topics' | 'transactions' | 'unchecked' | 'wait'
+  | 'accept' | 'accident' | 'add' | 'audit' | 'chaos' | 'crash' | 'cut' | 'delay' | 'disconnect' | 'disk'
+  | 'elect' | 'events' | 'expect' | 'fault' | 'groups' | 'heal' | 'hold' | 'isolate' | 'lose' | 'move'
+  | 'pause' | 'power-off' | 'produce' | 'records' | 'release' | 'remove' | 'restart' | 'resume' | 'sent' | 'shutdown'
+  | 'split' | 'stats' | 'status' | 'topics' | 'transactions' | 'unchecked' | 'wait'
   // End of generated verbs.
   | 'demo' | 'verbs' | `-${string}`
 

@@ -1,5 +1,7 @@
 // Collects the calls of sent, because a command for each would take milliseconds.
 const { builtin, nowUs } = require('./real.js')
+const { appendFileSync, existsSync, readFileSync, readdirSync, rmSync } = builtin('node:fs')
+const { basename, dirname, join } = builtin('node:path')
 const { types } = builtin('node:util')
 const { executeSync, site } = require('./command.js')
 
@@ -42,6 +44,8 @@ function collect(control, test, topic, call) {
     const first = { test, topic, calls: [call] }
     passOn(control, first)
     collected.set(control, [...lists, first])
+  } else if (test) {
+    appendFileSync(fileOf(control, test), `${JSON.stringify({ test, topic, call })}\n`)
   } else if (list.calls.push(call) >= mostCalls) {
     passOn(control, list)
   }
@@ -86,7 +90,35 @@ function describe(error) {
 function flush(control) {
   const lists = collected.get(control) ?? []
   collected.delete(control)
-  for (const list of lists) if (list.calls.length) passOn(control, list)
+  for (const list of lists) {
+    if (list.calls.length) passOn(control, list)
+    if (list.test) passOnFile(control, fileOf(control, list.test))
+  }
+}
+
+/**
+ * An attached test keeps its calls in a file beside the socket, because a runner may kill its process before a check.
+ * @type {(control: string, test: string) => string}
+ */
+const fileOf = (control, test) => `${control}.calls-${test}`
+
+/**
+ * Passes on the calls that attached tests have left behind.
+ * @param {string} control
+ */
+function flushAttached(control) {
+  const names = readdirSync(dirname(control)).filter((name) => name.startsWith(basename(fileOf(control, ''))))
+  for (const name of names) passOnFile(control, join(dirname(control), name))
+}
+
+/** @type {(control: string, file: string) => void} */
+function passOnFile(control, file) {
+  if (!existsSync(file)) return
+  const lines = readFileSync(file, 'utf8').split('\n').slice(0, -1).map((line) => JSON.parse(line))
+  rmSync(file)
+  for (const topic of new Set(lines.map((line) => line.topic))) {
+    passOn(control, { test: lines[0].test, topic, calls: lines.filter((line) => line.topic === topic).map((line) => line.call) })
+  }
 }
 
 /** @type {(control: string, list: List) => void} */
@@ -94,4 +126,4 @@ function passOn(control, { test, topic, calls }) {
   executeSync(['--control', control, `--for-test=${test}`, 'sent', '--', topic], JSON.stringify(calls.splice(0)))
 }
 
-module.exports = { collect, flush, newCall }
+module.exports = { collect, flush, flushAttached, newCall }

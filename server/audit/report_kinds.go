@@ -36,7 +36,8 @@ const (
 	Skipped Kind = "skipped"
 	// UnknownStored records are in the log, but their producer was not told so.
 	UnknownStored Kind = "unknown-stored"
-	// Unavailable records were acknowledged, and only stopped brokers have them.
+	// Unavailable records are stored, but consumers cannot read them yet: only stopped brokers have them, or, in a topic
+	// with calls of Sent or Expect, they are above the high watermark.
 	Unavailable Kind = "unavailable"
 	// Redelivered records were sent to a consumer group more than once. This is normal after
 	// a rebalance.
@@ -62,7 +63,7 @@ var kindTexts = map[Kind]struct{ title, done, meaning string }{
 	Reordered:     {"Reordered", "reordered", "The records are in the log behind records that were sent later."},
 	Missing:       {"Missing", "missing", "The records were expected, but are not in the log."},
 	Extra:         {"Extra", "extra", "The records are in the log, but were not expected, or not so often."},
-	Unavailable:   {"Unavailable", "only on stopped brokers", "The records return when one of these brokers leads again."},
+	Unavailable:   {"Unavailable", "unavailable", "The records are stored, but consumers cannot read them until more brokers are back."},
 	Skipped:       {"Skipped", "skipped by a consumer group", "The group went on to a later offset, but never received the records."},
 	UnknownStored: {"Stored without a response", "stored without a response", "The records are in the log, but their producer was not told so."},
 

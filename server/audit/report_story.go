@@ -121,7 +121,7 @@ func (r *Report) verdict() []string {
 		sentences = slices.Insert(sentences, 0, fmt.Sprintf("%s %s expected: %s.", basis.RecordsText(r.Expected), were(r.Expected), differs))
 	case r.sends() != "":
 		sentences[len(sentences)-1] += " " + r.sends()
-	case r.Expected > 0 && len(r.Unjudged) == 0:
+	case r.Expected > 0 && len(r.Unjudged) == 0 && r.Count(Unavailable) == 0:
 		sentences[len(sentences)-1] += " All expected records arrived."
 	case len(r.Find(BrokenPromise, ReadThenLost, Lost, Duplicated, AbortedRead, Reordered)) == 0:
 		sentences[len(sentences)-1] += " This covers what reached a broker."

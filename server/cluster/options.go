@@ -91,8 +91,7 @@ type Options struct {
 	Refusals *slog.Logger
 	// NoAudit turns off what [Cluster.Audit] needs; its reports are empty then.
 	NoAudit bool
-	// RequireNoLoss makes a test fail if the audit finds that acknowledged records were lost
-	// or duplicated.
+	// RequireNoLoss makes a test fail for any record that is lost or duplicated, even if the test has looked at the audit.
 	RequireNoLoss bool
 	// CheckInvariants checks the rules of replication while the cluster is running.
 	// [Cluster.Close] returns an ErrInvariant for each that was broken.

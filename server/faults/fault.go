@@ -36,8 +36,8 @@ type Fault struct {
 	// Resource is anything else that a request names: a resource of configs, a
 	// feature, a member that leaves its group, a log directory.
 	Resource string `json:"resource,omitempty"`
-	// Match is called last. It must not change the request, and must be safe for
-	// concurrent use.
+	// Match is called last. Like Handle, it sees the names of topics even if the client has sent only their ids.
+	// It must not change the request, and must be safe for concurrent use.
 	Match func(kmsg.Request) bool `json:"-"`
 
 	// Skip is the number of matching requests that are left alone first. Count is the

@@ -72,6 +72,9 @@ func (s *Set) install(faults []Fault, trap, first bool) (*Handle, error) {
 			return nil, err
 		}
 		ready.handle = h
+		if f.Effect != Observe {
+			h.isIdle.Store(true)
+		}
 		h.faults = append(h.faults, ready)
 		names[i] = f.String()
 	}
@@ -130,12 +133,20 @@ type Handle struct {
 	faults  []*installed
 	hits    int
 	noted   atomic.Int64
+	isIdle  atomic.Bool
+	panic   atomic.Pointer[string]
 	set     *Set
 	removed chan struct{} // closed by Remove
 }
 
 // Hits returns the number of requests that the faults applied to.
 func (h *Handle) Hits() int { return h.Status().Hits }
+
+// IsIdle reports whether the faults are meant to disturb requests, but have matched none. It is not for users.
+func (h *Handle) IsIdle() bool { return h.isIdle.Load() }
+
+// Excuse keeps the faults from being idle. It is not for users.
+func (h *Handle) Excuse() { h.isIdle.Store(false) }
 
 // Remove removes the faults, and ends the delays that they caused.
 func (h *Handle) Remove() {
@@ -192,10 +203,11 @@ func (f *installed) take(q *Request) bool {
 	if f.check != nil {
 		return true
 	}
+	h := f.handle
+	h.Excuse()
 	if !f.count() {
 		return false
 	}
-	h := f.handle
 	if h.isTrap() {
 		return true
 	}

@@ -22,6 +22,7 @@ func (p *plan) handled() (kmsg.Response, error) {
 	}
 	var copies *sandbox
 	if !p.trapped {
+		nameTopics(reflect.ValueOf(p.q.Body).Elem(), outer.Topics)
 		copies = &sandbox{server: outer, work: inner.Work, request: p.q.Body}
 		p.q.Body = clone(p.q.Body)
 		inner.Work = copies.carryOut

@@ -145,10 +145,7 @@ func newPlan(q *Request, faults []*installed) *plan {
 		if found == nil {
 			continue
 		}
-		if f.Match != nil {
-			q.server.hold()
-		}
-		if (f.Match != nil && !f.Match(q.Body)) || !f.take(q) {
+		if !f.matches(q) || !f.take(q) {
 			continue
 		}
 		p.apply(f, found)
@@ -177,7 +174,7 @@ func withSession(q *Request) kmsg.Request {
 func (p *plan) apply(f *installed, found *found) {
 	p.applied = append(p.applied, f)
 	if !f.fails() {
-		p.end, p.handle = f.Effect, f.Handle
+		p.end, p.handle = f.Effect, f.guardedHandle()
 		p.trapped = f.handle.isTrap()
 		return
 	}

@@ -123,6 +123,9 @@ func (s *snapshot) report(expected []Expectation) *audit.Report {
 			e.inspect(p, s.nodes[p.leader.Broker], l.powerCut(p.id))
 		}
 		e.judge(s.disk)
+		if _, isExpected := sums[e.name]; isExpected || s.calls[e.name].Sent != nil {
+			e.unavailable()
+		}
 	}
 	d.breaches = append(d.breaches, s.compareOffsets()...)
 	s.compareReplicas()

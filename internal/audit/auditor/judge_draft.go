@@ -183,6 +183,8 @@ func joinFindings(f, other *audit.Finding) {
 	f.Count += other.Count
 	f.All = append(f.All, other.All...)
 	f.Basis.Origins = f.Basis.Origins.Add(other.Basis.Origins)
+	f.Basis.Identified += other.Basis.Identified
+	f.Basis.Promised = append(f.Basis.Promised, other.Basis.Promised...)
 	for _, line := range other.Seen { // Its records may have met other outages.
 		if len(f.Seen) < seenShown && !slices.Contains(f.Seen, line) {
 			f.Seen = append(slices.Clip(f.Seen), line)

@@ -218,6 +218,14 @@ func (e *evidence) omitOlder() {
 // hash identifies the key, value and headers of a record.
 func (e *evidence) hash(r *log.Record) uint64 { return hashRecord(e.seed, r) }
 
+// exactHash also tells a tombstone from an empty value.
+func (e *evidence) exactHash(r *log.Record) uint64 {
+	if r.Value == nil {
+		return mix(e.hash(r), 1)
+	}
+	return e.hash(r)
+}
+
 // digestOf is [evidence.digest] for the batch of an attempt.
 func (e *evidence) digestOf(a *resolvedAttempt) uint64 {
 	a.decode(e.seed)

@@ -20,6 +20,7 @@ import (
 type Expectation struct {
 	Topic string `json:"topic"`
 	// Records are compared by value, in any order and partition. A key or headers count where a record here has them.
+	// A nil value is a tombstone.
 	Records []log.Record `json:"records,omitempty"`
 	// Count is a number of further records, with any contents.
 	Count int64 `json:"count,omitempty"`
@@ -28,7 +29,7 @@ type Expectation struct {
 	Lines []byte `json:"lines,omitempty"`
 	// Blanks is a number of further records with blank values, which may arrive or not.
 	Blanks int64 `json:"blanks,omitempty"`
-	// Aliases are values that may arrive in place of an expected record, such as the line of a file that describes it.
+	// Aliases are values that may arrive in place of an expected record, such as a JSON object with other spaces.
 	Aliases map[string]log.Record `json:"aliases,omitempty"`
 	// Sent has the calls of Sent for the topic, and takes the place of the fields above. It is for minikafka's own packages.
 	Sent *sent.Calls `json:"-"`
@@ -134,6 +135,10 @@ type tally struct {
 	awaited map[uint64]int  // how many records with a hash have not been found
 	others  int64           // records that nobody has named
 	extra   []audit.Finding // the first of them
+	// input is the producer of the topic's input, if it has any: see [IsInput]. Those records are counted last, so
+	// that they meet only the expectations which clients have left.
+	input       *audit.Producer
+	countsInput bool
 	// known are the findings that explain a missing or extra record, by its value.
 	known map[explained][]*audit.Finding
 }
@@ -152,21 +157,22 @@ func compare(x Expectation, topics []*evidence) {
 	t.awaited = make(map[uint64]int, x.Total()-x.Count)
 	t.report.Basis.Expected[x.Topic] = x.Total()
 	for r := range x.named {
-		t.awaited[t.hash(&r)]++
+		t.awaited[t.exactHash(&r)]++
 	}
 	whole := !topics[0].closed
 	surplus := int64(0)
 	for _, e := range topics {
 		surplus += t.surplus(e)
-		for _, p := range lists.ByKey(e.partitions) {
-			if !t.count(e, p) {
-				whole = false
-			}
-		}
+	}
+	whole = t.countAll(topics) && whole
+	ofClients := t.others
+	if t.input != nil {
+		t.countsInput = true
+		t.countAll(topics)
 	}
 	causes := t.causes()
 	surplus = min(surplus, t.others)
-	t.reportExtra(max(surplus, t.others-x.Count), causes[audit.Extra])
+	t.reportExtra(max(surplus, t.others-x.Count), max(min(surplus, ofClients), ofClients-x.Count), causes[audit.Extra])
 	if whole {
 		t.reportMissing(x.Count-t.others+surplus, causes[audit.Missing])
 	} else {
@@ -196,6 +202,17 @@ func (t *tally) surplus(e *evidence) int64 {
 	return max(e.extraCopies-earlier, 0)
 }
 
+// countAll is [tally.count] for all partitions.
+func (t *tally) countAll(topics []*evidence) (whole bool) {
+	whole = true
+	for _, e := range topics {
+		for _, p := range lists.ByKey(e.partitions) {
+			whole = t.count(e, p) && whole
+		}
+	}
+	return whole
+}
+
 // count looks at all that a partition has stored, and reports whether it could.
 func (t *tally) count(e *evidence, p *partitionEvidence) (whole bool) {
 	e.read(p, time.UnixMilli(0), t.see)
@@ -213,6 +230,16 @@ func (t *tally) see(a *resolvedAttempt) {
 	if !t.start.precedes(a.partition.id, position{a.epoch, a.first}) {
 		return
 	}
+	producer := a.producer
+	if r := a.partition.rangeAt(a.first); producer == nil && r != nil && IsInput(r.producer) {
+		producer = r.producer
+	}
+	if IsInput(producer) {
+		t.input = producer
+	}
+	if IsInput(producer) != t.countsInput {
+		return
+	}
 	lost := a.partition.lostInLog
 	if len(t.awaited) == 0 && t.Count > 0 && len(lost) == 0 {
 		t.others += a.count()
@@ -225,7 +252,7 @@ func (t *tally) see(a *resolvedAttempt) {
 		}
 		t.others++
 		if t.Count == 0 && len(t.extra) < untracedKept {
-			t.extra = append(t.extra, audit.Finding{Partition: a.partition.id.Partition, First: at, Last: at, Producer: a.producer, All: []audit.Record{reportRecord(&r, at)}})
+			t.extra = append(t.extra, audit.Finding{Partition: a.partition.id.Partition, First: at, Last: at, Producer: producer, All: []audit.Record{reportRecord(&r, at)}})
 		}
 	}
 }
@@ -233,13 +260,13 @@ func (t *tally) see(a *resolvedAttempt) {
 // take reports whether a record was awaited, as it is or without its headers or key.
 func (t *tally) take(r log.Record) bool {
 	for _, form := range [...]log.Record{r, {Key: r.Key, Value: r.Value}, {Value: r.Value, Headers: r.Headers}, {Value: r.Value}} {
-		if h := t.hash(&form); t.awaited[h] > 0 {
+		if h := t.exactHash(&form); t.awaited[h] > 0 {
 			t.awaited[h]--
 			return true
 		}
 	}
-	if meant, ok := t.Aliases[string(r.Value)]; ok && t.awaited[t.hash(&meant)] > 0 {
-		t.awaited[t.hash(&meant)]--
+	if meant, ok := t.Aliases[string(r.Value)]; ok && t.awaited[t.exactHash(&meant)] > 0 {
+		t.awaited[t.exactHash(&meant)]--
 		return true
 	}
 	if t.Blanks > 0 && len(bytes.TrimSpace(r.Value)) == 0 {
@@ -298,7 +325,8 @@ func (t *tally) addCount(kind audit.Kind, count int64, causes []*audit.Finding, 
 	}
 }
 
-func (t *tally) reportExtra(count int64, causes []*audit.Finding) {
+// reportExtra reports count records, of which some are of clients. The others are input.
+func (t *tally) reportExtra(count, ofClients int64, causes []*audit.Finding) {
 	unexpected := &audit.Finding{Partition: -1, Cause: "the records were stored more often than expected"}
 	for _, f := range t.extra {
 		like := unexpected
@@ -307,13 +335,15 @@ func (t *tally) reportExtra(count int64, causes []*audit.Finding) {
 		}
 		t.add(audit.Extra, f, 1, like)
 	}
-	t.addCount(audit.Extra, count-int64(len(t.extra)), causes, unexpected)
+	named := int64(len(t.extra)) // Those of clients come first.
+	t.addCount(audit.Extra, max(ofClients-named, 0), causes, unexpected)
+	t.add(audit.Extra, audit.Finding{Partition: -1, First: -1, Last: -1, Producer: t.input}, count-max(ofClients, named), unexpected)
 }
 
 func (t *tally) reportMissing(count int64, causes []*audit.Finding) {
 	unsent := t.unsent(t.start.at, t.report.To, t.outages)
 	for r := range t.named {
-		h := t.hash(&r)
+		h := t.exactHash(&r)
 		if t.awaited[h] == 0 {
 			continue
 		}

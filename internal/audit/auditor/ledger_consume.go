@@ -1,6 +1,8 @@
 package auditor
 
 import (
+	"slices"
+
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka/internal/audit/reads"
@@ -127,4 +129,19 @@ func (w *watch) batches(yield func(reads.Span) bool) {
 			return
 		}
 	}
+}
+
+// HasRead reports whether a consumer has got records of one of some topics, or of any topic if none is named.
+func (l *Ledger) HasRead(topics ...string) bool {
+	if l == nil {
+		return false
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for _, p := range l.partitions {
+		if (len(topics) == 0 || slices.Contains(topics, p.topic)) && len(p.reads.Spans()) > 0 {
+			return true
+		}
+	}
+	return false
 }

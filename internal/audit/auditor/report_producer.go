@@ -14,6 +14,10 @@ func waitsForAll(p *audit.Producer) bool { return p != nil && p.Acks == -1 }
 // seeds reports whether the producer is the cluster's own Produce, with which tests write their input.
 func seeds(p *audit.Producer) bool { return p.Address == "minikafka" }
 
+// IsInput reports whether a producer, which may be nil, stands for what the test has provided: the cluster's own Produce,
+// or the records of a data directory from before the start.
+func IsInput(p *audit.Producer) bool { return p != nil && (seeds(p) || p.Inherited()) }
+
 // sourceOf returns the key under which a report counts the records of a producer in a topic.
 func sourceOf(topic string, p *audit.Producer) basis.Source {
 	return basis.Source{Topic: topic, Producer: basis.Producer(p.Identity())}

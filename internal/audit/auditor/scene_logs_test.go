@@ -180,7 +180,7 @@ func TestSearchInTheLog(t *testing.T) {
 		},
 		{"the original ends after the commit of its retry", "stall a txn=7 ms=1 response=none, send a txn=7 ms=1 conn=2, commit, resume, expect a", "", ""},
 		{"an earlier cluster has stored an equal batch", "send a ms=1, next-cluster, send a ms=1 error=REQUEST_TIMED_OUT", "abandoned a", ""},
-		{"an earlier cluster has stored an extra record", "send a, next-cluster, send b, expect b", "extra a", "offset 0 : "},
+		{"an earlier cluster has stored an extra record", "send a, next-cluster, send b, expect b", "extra a", `offset 0 sent by ""`},
 		{
 			"two failed attempts are one batch of a compacted log",
 			"send a id=7 ms=1 response=none, send a id=7 ms=1 error=REQUEST_TIMED_OUT conn=2, compact",

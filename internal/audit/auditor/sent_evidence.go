@@ -63,6 +63,23 @@ func (c *sentCheck) differingCopies() (example string) {
 	return example
 }
 
+// equalCopies returns, for each duplicated id, the largest number of its records that are equal to each other.
+func (c *sentCheck) equalCopies() map[sent.Number]int32 {
+	type version struct {
+		number sent.Number
+		hash   uint64
+	}
+	copies, most := map[version]int32{}, map[sent.Number]int32{}
+	eachOfClients(c.topics, c.start, c.Tally, func(number sent.Number, r storedRecord) {
+		if c.IDs[number].Duplicated() {
+			v := version{number, c.topics[0].exactHash(r.Record)}
+			copies[v]++
+			most[number] = max(most[number], copies[v])
+		}
+	})
+	return most
+}
+
 // wholeText is such as "key=value [header: value]".
 func wholeText(r *log.Record) string {
 	parts := []string{basis.PartIf(len(r.Key) > 0, string(r.Key)+"=") + string(r.Value)}

@@ -18,12 +18,12 @@ func (c *sentCheck) replaceFindings() {
 	audited.unknown = slices.DeleteFunc(audited.unknown, func(f *audit.Finding) bool { return f.Count == 0 })
 	c.noteUnknown(audited.unknown)
 	c.reportLosses()
-	differingCopies := sync.OnceValue(c.differingCopies)
+	differingCopies, equalCopies := sync.OnceValue(c.differingCopies), sync.OnceValue(c.equalCopies)
 	for i := range c.IDs {
 		number, id := sent.Number(i), &c.IDs[i]
 		switch {
 		case id.Duplicated():
-			c.reportDuplicated(number, audited, differingCopies)
+			c.reportDuplicated(number, audited, differingCopies, id.Successes > 0 && equalCopies()[number] > id.Successes)
 		case id.Reordered && audited.first(number, audit.Duplicated) == nil: // Otherwise the log has only the second copy left.
 			c.reportReordered(number, audited)
 		default:
@@ -69,11 +69,7 @@ func (c *sentCheck) noteUnknown(unknown []*audit.Finding) {
 func (c *sentCheck) keepUnrefuted(number sent.Number, audited *auditedRecords) {
 	id := &c.IDs[number]
 	if r := audited.first(number, audit.Duplicated); r != nil && !c.whole {
-		f := *r.finding
-		if id.Successes > 1 {
-			f.Basis.Origins = nil // The calls may explain the copies, so no later check answers for them.
-		}
-		c.add(audit.Duplicated, id, f, r.Offset, r.Offset)
+		c.add(audit.Duplicated, id, promisedIf(id.Successes == 1, *r.finding, r.Offset), r.Offset, r.Offset)
 	} else if r := audited.first(number, audit.Reordered); r != nil && id.Successes > 0 && c.sequential && !c.refutesReordering(id, r) {
 		c.add(audit.Reordered, id, *r.finding, r.Offset, r.Offset)
 	}
@@ -84,6 +80,14 @@ func (c *sentCheck) keepUnrefuted(number sent.Number, audited *auditedRecords) {
 func (c *sentCheck) refutesReordering(id *sent.ID, r *auditedRecord) bool {
 	isLateByTimestamp := r.source != nil && r.source.partition.lateByTimestamp[r.Offset]
 	return id.Behind == 0 && (isLateByTimestamp || (c.IsDriven() && c.whole))
+}
+
+// promisedIf marks a finding about one id as a broken promise of its send, if a condition holds.
+func promisedIf(condition bool, f audit.Finding, offset int64) audit.Finding {
+	if condition {
+		f.Basis.Promised = []int64{offset}
+	}
+	return f
 }
 
 // add reports an id with the cause, the remedy, the partition and the producer of another finding.
@@ -100,7 +104,7 @@ func (c *sentCheck) findingOf(kind audit.Kind, id *sent.ID, f audit.Finding, fir
 	f.First = first
 	f.Last = last
 	f.Count = 1
-	f.Basis.Replaces = f.Basis.Origins
+	f.Basis.Identified = 1
 	f.Basis.Origins = nil // The calls end with their test.
 	f.All = []audit.Record{{Offset: first, Time: called, Value: id.Text}}
 	if f.Time.IsZero() {
@@ -145,7 +149,7 @@ func (c *sentCheck) unsent(outages []outage) audit.Finding {
 	return f
 }
 
-func (c *sentCheck) reportDuplicated(number sent.Number, audited *auditedRecords, differingCopies func() string) {
+func (c *sentCheck) reportDuplicated(number sent.Number, audited *auditedRecords, differingCopies func() string, isPromised bool) {
 	id := &c.IDs[number]
 	var f audit.Finding
 	if r := audited.firstOrUnknown(number, audit.Duplicated); r != nil {
@@ -162,7 +166,7 @@ func (c *sentCheck) reportDuplicated(number sent.Number, audited *auditedRecords
 		setRemedy(&f, unexplainedCopies)
 	}
 	f.Partition = id.Partition
-	c.add(audit.Duplicated, id, f, id.First, id.Last)
+	c.add(audit.Duplicated, id, promisedIf(isPromised, f, id.First), id.First, id.Last)
 }
 
 func (c *sentCheck) reportReordered(number sent.Number, audited *auditedRecords) {

@@ -191,7 +191,7 @@ func (l *lossCheck) addLoss(number sent.Number, f audit.Finding, r audit.Record)
 		f.Cause += "; other records that contain this id have arrived" + l.example(r)
 	}
 	l.reported[number]++
-	l.add(f.Kind, &l.IDs[number], f, r.Offset, r.Offset)
+	l.add(f.Kind, &l.IDs[number], promisedIf(l.IDs[number].Successes > 0, f, r.Offset), r.Offset, r.Offset)
 }
 
 // example continues a cause with a lost record. Only the first few get one, because equal causes make one finding.

@@ -10,8 +10,11 @@ import (
 type Finding struct {
 	// Origins are where its records come from. Findings that describe the present, such as missing records, have none.
 	Origins Origins
-	// Replaces has the origins of the finding whose records this one reports under their ids, or is nil.
-	Replaces Origins
+	// Identified is the number of its records that are reported under the ids of Sent.
+	Identified int64
+	// Promised has the first offsets of those among them that break the promise of a successful send: they are lost, or
+	// have an equal copy.
+	Promised []int64
 	// Steps are those of its remedy.
 	Steps advice.Remedy
 	// Library is the client library for which the remedy is written, or "".

@@ -45,6 +45,7 @@ func Prefix(site, text string) string {
 var methods = map[string]struct{ python, others string }{
 	"Sent":          {"sent", "sent"},
 	"Expect":        {"expect", "expect"},
+	"Accept":        {"accept", "accept"},
 	"Produce":       {"produce", "produce"},
 	"FirstRun":      {"first_run", "firstRun"},
 	"RequireNoLoss": {"require_no_loss", "requireNoLoss"},

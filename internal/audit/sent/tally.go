@@ -2,6 +2,7 @@ package sent
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"time"
 
@@ -96,12 +97,6 @@ func (t *Tally) Has(id string) bool {
 	return known
 }
 
-// HasCallAt reports whether the first call for an id was made at that time.
-func (t *Tally) HasCallAt(id string, at time.Time) bool {
-	number, known := t.index.numbers[id]
-	return known && t.Time(&t.IDs[number]).Equal(at)
-}
-
 // Find returns the ids that a record contains. The result is valid until the next call of Find or Count.
 func (t *Tally) Find(r *log.Record) []Number {
 	t.found = t.index.inRecord(t.found[:0], r)
@@ -143,8 +138,9 @@ func (t *Tally) HasCounted(partition log.PartitionID, offset int64) bool {
 // Finish sets the copies and the order of the ids, after all records have been counted.
 func (t *Tally) Finish() {
 	isInput := func(c storedCopy) bool { return c.seeded && t.IDs[c.number].FromClient }
-	for partition, copies := range t.copies {
-		t.copies[partition] = slices.DeleteFunc(copies, isInput)
+	byNumber := func(a, b log.PartitionID) int { return cmp.Compare(a.Partition, b.Partition) }
+	for _, partition := range slices.SortedFunc(maps.Keys(t.copies), byNumber) { // Each report must name the same first copy.
+		t.copies[partition] = slices.DeleteFunc(t.copies[partition], isInput)
 		for _, c := range t.copies[partition] {
 			t.IDs[c.number].add(partition.Partition, c.offset)
 		}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/minikafka/minikafka/election"
 	"github.com/minikafka/minikafka/internal/audit/sent"
+	"github.com/minikafka/minikafka/internal/base/lists"
 	"github.com/minikafka/minikafka/internal/engine"
 	"github.com/minikafka/minikafka/server/audit"
 )
@@ -18,6 +19,8 @@ import (
 type auditResult struct {
 	*audit.Report
 	Story string `json:"story"`
+	// IsBlank is set if no record was sent, promised or read.
+	IsBlank bool `json:"blank,omitempty"`
 }
 
 // expect tells the audit what is meant to arrive. The sender has read the arguments, which may name its files.
@@ -55,6 +58,15 @@ func (e *Executor) sent(req Request) (string, any, error) {
 	return fmt.Sprintf("noted %d more", len(calls)), map[string]int{"sent": len(calls)}, nil
 }
 
+// accept lets findings of some kinds pass the end of the test.
+func (e *Executor) accept(req Request) (string, any, error) {
+	kinds := lists.Map(req.Args, func(kind string) audit.Kind { return audit.Kind(kind) })
+	if err := e.stage.Test(req.Test).Accept(kinds...); err != nil {
+		return "", nil, err
+	}
+	return "accepting " + strings.Join(req.Args, ", "), map[string][]string{"accepted": req.Args}, nil
+}
+
 func auditFlags(flags *pflag.FlagSet, req *Request) {
 	flags.BoolVar(&req.Lag, "lag", false, "also describe the accidents, and the consumer groups that lag, as a failed test does")
 }
@@ -73,31 +85,35 @@ func (e *Executor) audit(req Request) (string, any, error) {
 	if req.Lag {
 		story = e.stage.Test(req.Test).WithCircumstances(strings.TrimSpace(story))
 	}
-	return story, auditResult{r, story}, nil
+	return story, auditResult{r, story, e.stage.IsBlank(r, req.Args...)}, nil
 }
 
 func uncheckedFlags(flags *pflag.FlagSet, req *Request) {
 	flags.BoolVar(&req.NoLoss, "no-loss", false, "show the verdict of requireNoLoss instead")
 	flags.BoolVar(&req.EndTest, "end-test", false, "then end the test, so that later tests do not inherit its results")
 	flags.BoolVar(&req.Discard, "discard", false, "with --end-test, check nothing, because the test has failed or was skipped")
+	flags.BoolVar(&req.IsLast, "last", false, "first end the tests that other processes have left open, because the cluster closes")
 }
 
 func (e *Executor) unchecked(req Request) (string, any, error) {
 	test := e.stage.Test(req.Test)
 	test.NoteFramework(req.Framework)
-	u := engine.Unchecked{Warnings: []string{}}
-	switch {
-	case req.NoLoss:
-		test.NoteSite(req.Site)
-		u = test.NoLoss()
-	case !req.Discard:
-		u = test.Unchecked()
+	others := ""
+	if req.IsLast {
+		others = e.stage.FinishOpenTests()
 	}
-	if u.Unmet != "" {
-		u.Unmet = test.WithCircumstances(u.Unmet)
+	var v engine.Verdict
+	if req.NoLoss {
+		test.NoteSite(req.Site)
+		v = test.NoLoss()
+	} else {
+		v = test.Judge(engine.Ending{IsDecided: req.Discard})
+	}
+	if v.Unmet = strings.TrimSpace(others + "\n\n" + v.Unmet); v.Unmet != "" {
+		v.Unmet = test.WithCircumstances(v.Unmet)
 	}
 	if req.EndTest {
-		test.End()
+		test.End(false)
 	}
-	return cmp.Or(u.String(), "nothing is unchecked"), u, nil
+	return cmp.Or(v.String(), "nothing is unchecked"), v, nil
 }

@@ -3,6 +3,7 @@ package control
 import (
 	"fmt"
 	"math"
+	"slices"
 	"strconv"
 	"time"
 
@@ -111,11 +112,19 @@ func (e *Executor) addFault(req Request) (string, any, error) {
 	return fmt.Sprintf("fault %d: %s", s.ID, s.Fault), s, nil
 }
 
-// listFaults shows all faults.
-func (e *Executor) listFaults(Request) (string, any, error) {
+// listFaults shows some faults, or all. That counts as asking for their hits.
+func (e *Executor) listFaults(req Request) (string, any, error) {
+	for _, arg := range req.Args {
+		if _, err := strconv.Atoi(arg); err != nil {
+			return "", nil, badRequest("%q is not the number of a fault", arg)
+		}
+	}
 	all := []faults.Status{}
 	for _, h := range e.cluster.Faults() {
-		all = append(all, h.Status())
+		if len(req.Args) == 0 || slices.Contains(req.Args, strconv.Itoa(h.Status().ID)) {
+			h.Hits()
+			all = append(all, h.Status())
+		}
 	}
 	return shown(all, "there are no faults"), all, nil
 }

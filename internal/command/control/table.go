@@ -78,11 +78,14 @@ var Verbs = withAccidents(map[string]Verb{
 			"ERROR, the record must be in the topic, once. Without ID, standard input has a JSON array, such as\n" +
 			`[{"id": "order-001"}, {"id": "order-002", "failed": true}].`,
 	},
+	"accept": {
+		Group: OfState, Use: "accept KIND...", do: (*Executor).accept,
+		Short: "Say that findings of some kinds, such as lost, are meant, so that they fail neither run nor a test",
+	},
 	"unchecked": {
 		Group: OfState, Use: "unchecked", Flags: uncheckedFlags, do: (*Executor).unchecked,
-		Short: "Show what a test has not noticed: missing records that it expected, and faults that never applied",
-		Long: "Show the expected records that are missing, unless an audit was made after the last expectation, and the faults\n" +
-			"that never applied to a request. Each is shown once. The packages for other languages ask this at the end of a test.",
+		Short: "Show the verdict on a test",
+		Long:  "Show why the test fails, and the warnings that it has yet to get. The packages for other languages ask this at the end of a test.",
 	},
 	"stats": {
 		Group: OfState, Use: "stats [reset]", do: (*Executor).stats,
@@ -294,7 +297,7 @@ It also succeeds while some brokers are down. It then names the partitions that 
 		Kind: Fault, Undo: "fault remove",
 		Use: "add", Short: "Make requests fail", Long: faultAddHelp, Flags: faultFlags, do: (*Executor).addFault,
 	},
-	"fault list": {Use: "list", Short: "Show the faults, and how many requests each has applied to", do: (*Executor).listFaults},
+	"fault list": {Use: "list [NUMBER...]", Short: "Show the faults, and how many requests each has applied to", do: (*Executor).listFaults},
 	"fault remove": {
 		Kind: Repair,
 		Use:  "remove {NUMBER...|all}", Short: "End faults, and the delays they cause", do: (*Executor).removeFaults,

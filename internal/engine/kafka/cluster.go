@@ -112,6 +112,9 @@ func (c *Cluster) Close() error {
 		if c.processes != nil {
 			c.err = c.processes.Close()
 		}
+		if c.audited != nil {
+			c.err = errors.Join(c.err, c.Stage().CheckNoLoss(c.audited))
+		}
 		if c.removeDir != nil {
 			c.err = errors.Join(c.err, c.removeDir())
 		}

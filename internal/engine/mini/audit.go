@@ -92,6 +92,9 @@ func (c *Cluster) audit(wait bool, expected ...auditor.Expectation) *audit.Repor
 
 // auditOnce also reports whether it has stopped waiting while brokers were still receiving.
 func (c *Cluster) auditOnce(wait bool, expected ...auditor.Expectation) (_ *audit.Report, receiving bool) {
+	if wait {
+		c.FinishProducing()
+	}
 	began := time.Now()
 	if c.flushBrokers() {
 		wait = true
@@ -107,7 +110,7 @@ func (c *Cluster) auditOnce(wait bool, expected ...auditor.Expectation) (_ *audi
 			busy = append(busy, n)
 		}
 	}
-	r := c.stage.Ledger.ReportExpecting(auditLogs{c, c.nodes.knownImage(), map[*Node]map[log.PartitionID]log.Extent{}}, expected...)
+	r := c.stage.Ledger.ReportExpecting(auditLogs{c, c.nodes.knownImage(), map[*Node]map[log.PartitionID]log.Extent{}, wait}, expected...)
 	r.Brokers = append(r.Brokers, nodeIDs(c.nodes.brokers())...)
 	for _, n := range busy {
 		auditor.Omit(r, fmt.Sprintf("requests in progress on %v", n), "their producers have not finished. Audit again when they have")

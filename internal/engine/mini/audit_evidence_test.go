@@ -30,7 +30,7 @@ func TestDelayIsEvidenceOnlyIfAFaultCausesIt(t *testing.T) {
 	}
 	fault := func(f faults.Fault) func(c *minikafka.Cluster) {
 		f.APIs = []string{"Produce"}
-		return func(c *minikafka.Cluster) { c.Fault(f) }
+		return func(c *minikafka.Cluster) { c.Fault(f).Hits() }
 	}
 	for name, tc := range map[string]struct {
 		fault func(c *minikafka.Cluster)

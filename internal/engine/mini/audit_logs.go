@@ -21,6 +21,7 @@ type auditLogs struct {
 	cluster *Cluster
 	image   *election.Image
 	files   map[*Node]map[log.PartitionID]log.Extent // of stopped brokers, once they were read
+	waits   bool                                     // for replication
 }
 
 // Partitions implements [auditor.Logs].
@@ -90,6 +91,22 @@ func (a auditLogs) Scan(id log.PartitionID, from int64, fn func(*log.Batch)) (st
 		err = errChanging
 	}
 	return s.LogStartOffset, s.HighWatermark, err
+}
+
+// HighWatermark returns the offset up to which consumers can read, after the replication up to end.
+func (a auditLogs) HighWatermark(id log.PartitionID, end int64) (offset int64, hasLeader bool) {
+	if a.Partitions(id.Topic) == 0 {
+		return 0, false
+	}
+	_, r := a.leading(id)
+	if r != nil && r.State().HighWatermark < end && a.waits {
+		a.cluster.finishReplication(election.PartitionRef{Topic: r.Topic(), Partition: id.Partition})
+		_, r = a.leading(id)
+	}
+	if r == nil {
+		return 0, false
+	}
+	return r.State().HighWatermark, true
 }
 
 // Names returns the names of all topics, for the comparison of replicas.

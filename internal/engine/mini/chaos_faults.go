@@ -108,6 +108,7 @@ func (r *chaosRunner) loseResponses(s cluster.ChaosStep) (end func() error, err 
 	if err != nil {
 		return nil, err
 	}
+	h.Hits() // No test has to answer for a fault of chaos that meets no request.
 	return func() error {
 		h.Remove()
 		return nil

@@ -97,7 +97,7 @@ func TestUseAfterClose(t *testing.T) {
 	}
 	fault.Remove()
 	looks := []string{
-		"Addrs", "Audit", "Batches", "Bootstrap", "Broker", "Brokers", "ClientTLS", "Close", "Controllers", "Dial", "DialContext",
+		"Accept", "Addrs", "Audit", "Batches", "Bootstrap", "Broker", "Brokers", "ClientTLS", "Close", "Controllers", "Dial", "DialContext",
 		"DataDir", "Faults", "FirstRun", "For", "Groups", "ID", "OAuthToken", "ResetBatches", "Status", "Topics", "Transactions", "Unchecked",
 	}
 	for method := range reflect.TypeFor[*minikafka.Cluster]().Methods() {

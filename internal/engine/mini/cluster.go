@@ -250,7 +250,7 @@ func (c *Cluster) Close() error {
 	}
 	defer close(c.ended)
 	c.stage.Close()
-	c.audited = c.audit(c.requireNoLoss || c.stage.HasUnchecked()) // it waits only if a test depends on the result
+	c.audited = c.audit(c.requireNoLoss || c.stage.AwaitsVerdict()) // it waits only if a test depends on the result
 	c.cancel()
 	c.chaos.close()
 	c.membership <- struct{}{}
@@ -278,6 +278,7 @@ func (c *Cluster) Close() error {
 	c.tcp.Close()
 	errs = append(errs, c.violations.all()...)
 	errs = append(errs, brokenPromises(c.audited)...)
+	errs = append(errs, c.stage.CheckNoLoss(c.audited))
 	c.closeErr = errors.Join(errs...)
 	return c.closeErr
 }

@@ -20,13 +20,7 @@ func (c *Cluster) finishReplication(partitions ...election.PartitionRef) {
 			leaders = append(leaders, n)
 		}
 	}
-	var producing sync.WaitGroup
-	for _, n := range leaders {
-		if life := n.running(); life != nil {
-			producing.Go(life.FinishProducing)
-		}
-	}
-	producing.Wait()
+	finishProducing(leaders)
 	ends := map[election.PartitionRef]int64{}
 	for _, p := range partitions {
 		if _, leader := c.nodes.leading(p.Topic, p.Partition); leader != nil {
@@ -39,6 +33,19 @@ func (c *Cluster) finishReplication(partitions ...election.PartitionRef) {
 			_ = c.stage.Wait("replication", finished) // After a timeout, the caller shows what is there.
 		}
 	}
+}
+
+// FinishProducing waits until all brokers have handled what was sent to them with acks=0.
+func (c *Cluster) FinishProducing() { finishProducing(c.nodes.brokers()) }
+
+func finishProducing(brokers []*Node) {
+	var producing sync.WaitGroup
+	for _, n := range brokers {
+		if life := n.running(); life != nil {
+			producing.Go(life.FinishProducing)
+		}
+	}
+	producing.Wait()
 }
 
 // partitionRefs returns the given partitions of a topic, or all of them if none is given.

@@ -16,6 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka"
+	"github.com/minikafka/minikafka/internal/testkit/faketest"
 	"github.com/minikafka/minikafka/internal/testkit/rawclient"
 	"github.com/minikafka/minikafka/internal/testkit/requests"
 	"github.com/minikafka/minikafka/server/cluster"
@@ -299,6 +300,7 @@ func TestDelaysAndNodes(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		c := minikafka.Start(t, minikafka.Brokers(3), minikafka.Topic("orders", 1), minikafka.InMemory())
+		c.Accept("lost")
 		b := c.Leader("orders", 0)
 		c.Fault(faults.Fault{APIs: []string{"Produce"}, DelayRequest: time.Second, Count: faults.Always})
 
@@ -423,16 +425,26 @@ func TestFaultHandle(t *testing.T) {
 		if want := fmt.Sprintf("wire asks %d", b.ID()); !slices.Equal(asked, []string{want, want}) {
 			t.Errorf("%q", asked)
 		}
+	})
+}
 
-		// A panic ends only the connection.
-		c.Fault(faults.Fault{APIs: []string{"Produce"}, Handle: func(*faults.Request) (kmsg.Response, error) { panic("on purpose") }})
-		if _, err := w.Request(produce(-1, "v", 0)); err == nil {
-			t.Error("a panic was answered")
+func TestPanicInHandleEndsOnlyTheConnection(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		err := faketest.Try(func(r *faketest.T) {
+			c := minikafka.Start(r, minikafka.Topic("orders", 1), minikafka.InMemory())
+			c.Fault(faults.Fault{APIs: []string{"Produce"}, Handle: func(*faults.Request) (kmsg.Response, error) { panic("on purpose") }})
+			if _, err := dialWire(t, c, c.Broker(0)).Request(produce(-1, "v", 0)); err == nil {
+				t.Error("a panic was answered")
+			}
+			if _, err := dialWire(t, c, c.Broker(0)).Request(produce(-1, "v", 0)); err != nil {
+				t.Error(err)
+			}
+		})
+		if err == nil || !strings.Contains(err.Error(), "has panicked: on purpose") {
+			t.Errorf("the test has ended with %v", err)
 		}
-		if _, err := dialWire(t, c, b).Request(produce(-1, "v", 0)); err != nil {
-			t.Error(err)
-		}
-	}, minikafka.LogLevel(12)) // the panic is logged as an error
+	})
 }
 
 // Faults count requests, and can be waited for. A timeout shows them.

@@ -49,7 +49,7 @@ var helpers = map[string]func(*minikafka.Cluster){
 	"Status":         func(c *minikafka.Cluster) { c.Status(); c.Partition("orders", 0) },
 	"WaitHealthy":    func(c *minikafka.Cluster) { c.WaitHealthy() },
 	"Fault": func(c *minikafka.Cluster) {
-		c.Fault(minikafka.Fault{APIs: []string{"Fetch"}, Error: "UNKNOWN_SERVER_ERROR"})
+		c.Fault(minikafka.Fault{APIs: []string{"Fetch"}, Error: "UNKNOWN_SERVER_ERROR"}).Hits()
 	},
 	"Isolate": func(c *minikafka.Cluster) { c.Isolate(c.Broker(0)); c.Heal() },
 	"HoldReplication": func(c *minikafka.Cluster) {

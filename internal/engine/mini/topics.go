@@ -52,6 +52,7 @@ func (ns *nodeSet) hasShutdown() bool {
 
 // DeleteTopic implements [cluster.Cluster].
 func (c *Cluster) DeleteTopic(name string) error {
+	c.FinishProducing() // The deletion must not overtake a record with acks=0.
 	ctx, cancel := c.deadline()
 	defer cancel()
 	existed := c.nodes.hasTopic(name)

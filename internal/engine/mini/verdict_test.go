@@ -278,6 +278,7 @@ func TestRemedies(t *testing.T) {
 			"or ended without a flush (client.Flush).": {"missing b", func(t *testing.T, safe bool) audited {
 			c := newAudited(t, 1)
 			c.Expect("orders", minikafka.Values("a", "b")...)
+			c.Accept("missing")
 			producer := client(t, c.Cluster, kgo.DefaultProduceTopic("orders"), kgo.ManualFlushing())
 			for _, v := range []string{"a", "b"} {
 				if producer.Produce(t.Context(), kgo.KeyStringRecord("key", v), nil); safe || v == "a" {
@@ -313,9 +314,9 @@ func TestRequireNoLossAtTheEnd(t *testing.T) {
 		fails bool
 		end   func(c audited)
 	}{
-		"1 missing":               {true, func(c audited) { c.ExpectCount("orders", 2) }},
-		"1 extra":                 {true, func(c audited) { c.Expect("orders") }},
-		"only on stopped brokers": {false, func(c audited) { c.Broker(0).Crash() }},
+		"1 missing":     {true, func(c audited) { c.ExpectCount("orders", 2) }},
+		"1 extra":       {true, func(c audited) { c.Expect("orders") }},
+		"1 unavailable": {false, func(c audited) { c.Broker(0).Crash() }},
 		"Not judged: requests in progress on broker 0": {false, func(c audited) {
 			held := c.Fault(faults.Fault{APIs: []string{"Produce"}, DelayRequest: faults.UntilRemoved})
 			c.must(nil, c.connect().Send(orderOf(1, "b")))

@@ -183,6 +183,7 @@ func TestAuditWithoutTheEpoch(t *testing.T) {
 			t.Parallel()
 			c := minikafka.Start(t, minikafka.Brokers(3), minikafka.Topic("orders", 1, minikafka.Replicas(0, 0, 1, 2)), staysInSync)
 			p := &play{T: t, c: c, proxy: start(t, c, cluster.ProxyConfig{})}
+			c.Accept("lost") // Only the audit of the proxy is asked.
 			withoutTopicIDs := kgo.MaxVersions(kversion.V2_4_0())
 			p.producer = newClient(t, p.proxy.Addrs(), kgo.RequiredAcks(kgo.LeaderAck()), kgo.DisableIdempotentWrite(), withoutTopicIDs)
 			c.Fault(faults.Fault{

@@ -45,6 +45,7 @@ func (e *Env) start(opts ...minikafka.Option) *minikafka.Cluster {
 		opts = append(opts, minikafka.InMemory())
 	}
 	e.Cluster = minikafka.Start(e.TB, opts...)
+	e.Cluster.Accept("lost") // Each case says itself which records the log must have.
 	return e.Cluster
 }
 

@@ -18,8 +18,10 @@ func TestMain(m *testing.M) {
 	if err != nil {
 		log.Fatal(err)
 	}
-	defer kafka.Close()
 	m.Run()
+	if err := kafka.Close(); err != nil {
+		log.Fatal(err)
+	}
 }
 
 func TestProduce(t *testing.T) {

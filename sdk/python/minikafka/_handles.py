@@ -165,7 +165,7 @@ class Fault:
 
     def hits(self) -> int:
         """The number of requests that it has applied to; 0 after remove."""
-        return sum(fault["hits"] for fault in self.cluster.run("fault", "list") if fault["id"] == self.id)
+        return sum(fault["hits"] for fault in self.cluster.run("fault", "list", self.id))
 
     def remove(self) -> None:
         """End it, and the delays that it causes."""

@@ -28,8 +28,7 @@ public final class Fault {
 
     /** The number of requests that it has applied to; 0 after remove. */
     public int hits() {
-        return cluster.ask("fault", "list").list().stream()
-                .filter(fault -> fault.get("id").integer() == id).mapToInt(fault -> fault.get("hits").integer()).sum();
+        return cluster.ask("fault", "list", id).list().stream().mapToInt(fault -> fault.get("hits").integer()).sum();
     }
 
     /** Ends it, and the delays that it causes. */

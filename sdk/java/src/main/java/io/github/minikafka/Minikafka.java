@@ -99,7 +99,7 @@ public class Minikafka implements AutoCloseable {
         server.sent.add(tests.flag(), topic, id, error);
     }
 
-    /** Says how many records must arrive. If some are missing, the test fails unless it calls report or audit later. */
+    /** Says how many records must arrive. If some are missing or extra, the test fails. */
     public void expect(String topic, int count) {
         ask("expect", topic + "=" + count);
     }
@@ -124,6 +124,11 @@ public class Minikafka implements AutoCloseable {
         } finally {
             Unmocked.call(() -> Files.deleteIfExists(file));
         }
+    }
+
+    /** Says that the test causes findings of some kinds on purpose, such as "lost", so that they do not fail it. */
+    public void accept(String... kinds) {
+        ask("accept", List.of(kinds));
     }
 
     /** Reports which records were lost, duplicated or reordered, and why: in all topics, or in some. */

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.extension.ExtensionContext;
  * A cluster for JUnit 5: in a static field with {@code @RegisterExtension} for a class, in another field for each test.
  * A static field of a base class serves all subclasses, and its cluster ends after all tests.
  * If JUnit starts anew in the same JVM, as with Surefire's forks and reruns, an empty cluster takes the same address.
- * If a test fails, it prints the audit. A test fails if an accident of it never happened, or an expectation is unmet.
+ * If a test fails, it prints the audit. A test fails if it loses a record, or if an accident of it never happened.
  */
 public final class MinikafkaExtension extends Minikafka
         implements BeforeAllCallback, BeforeEachCallback, AfterTestExecutionCallback, AfterEachCallback {

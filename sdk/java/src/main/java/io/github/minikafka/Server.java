@@ -148,8 +148,8 @@ final class Server {
         String output = READING_VERBS.contains(verb) ? stoppedBrokers.runDuring(command) : command.get();
         if (verb.equals("sent") || verb.equals("expect")) {
             unchecked.add(testFlag);
-        } else if (verb.equals("audit") || words.contains("--no-loss")) {
-            unchecked.clear(); // A look at the audit also covers the calls of the whole suite.
+        } else if (words.contains("--no-loss")) {
+            unchecked.clear(); // That check also covers the calls of the whole suite.
         }
         return output;
     }

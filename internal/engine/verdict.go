@@ -1,0 +1,245 @@
+package engine
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/minikafka/minikafka/internal/audit/auditor"
+	"github.com/minikafka/minikafka/internal/audit/callsite"
+	"github.com/minikafka/minikafka/internal/base/lists"
+	"github.com/minikafka/minikafka/server/audit"
+	"github.com/minikafka/minikafka/server/cluster"
+)
+
+// This file has the one rule that ends a test, in every language. docs/reference/SHARING.md states it for users.
+
+// Verdict is the result of a check.
+type Verdict struct {
+	// Unmet says why the test fails, or is "".
+	Unmet string `json:"unmet"`
+	// Warnings are signs that the test may prove nothing.
+	Warnings []string `json:"warnings"`
+	// Doubts is the text of the audit if a check for losses has passed, but the audit has notes. Unlike the warnings,
+	// it is subject to Python's warning filters, which can fail the test.
+	Doubts string `json:"doubts,omitempty"`
+
+	// Report is what was judged, with the findings of all tests. Failing are those that fail this one.
+	Report  *audit.Report   `json:"-"`
+	Failing []audit.Finding `json:"-"`
+}
+
+func (v Verdict) String() string {
+	return strings.TrimSpace(strings.Join(v.Warnings, "\n") + "\n" + v.Doubts + v.Unmet)
+}
+
+// Ending says how a test ends.
+type Ending struct {
+	// RequireNoLoss adds the check of [Test.NoLoss].
+	RequireNoLoss bool
+	// IsDecided leaves out all other checks, because the test has failed, was skipped, or is a run of an exploration.
+	IsDecided bool
+	// IsAlone is set if the other open tests are parents of this one, or wait in t.Parallel.
+	IsAlone bool
+	// Expected replaces the test's expectations for its topics.
+	Expected []auditor.Expectation
+}
+
+// failing are the kinds of findings that can fail a test. All of them fail [Test.NoLoss].
+var failing = []audit.Kind{audit.Lost, audit.ReadThenLost, audit.Duplicated, audit.AbortedRead, audit.Missing, audit.Extra}
+
+// Judge gives the verdict on a test that has done its work. [Test.End] follows if the cluster outlives it.
+func (t *Test) Judge(how Ending) Verdict {
+	isLast := t.beginEnd(how.IsAlone) // The report must follow, so that it has the losses of those that have ended before.
+	r, settled := t.report(how.Expected...)
+	defer t.closeFindings(r)
+	v := Verdict{Warnings: []string{}, Report: r}
+	if how.RequireNoLoss {
+		v = t.judgeLosses(r, t.Own(r), t.becauseOfNoLoss())
+	}
+	switch {
+	case how.IsDecided || v.Unmet != "":
+		return v
+	case t.WillRepeat():
+		v = t.judgeLosses(r, t.withoutSeen(r), "The test checked for losses before its accident was over, and the same check fails now.")
+	}
+	expected := append(t.expectedTopics(), lists.Map(how.Expected, func(x auditor.Expectation) string { return x.Topic })...)
+	if t != t.stage.Owner() && t.stage.HasEnded() && len(expected)+len(t.SentTopics()) > 0 {
+		v.Unmet = "minikafka: the shared cluster was closed before the test's expectations were checked.\nClose it after its tests."
+		return v
+	}
+	if v.Unmet == "" {
+		t.failFor(&v, t.breaches(r, expected, isLast), "")
+	}
+	v.Unmet = cmp.Or(v.Unmet, t.unrecognizedIDs(r), t.FailedFault(true))
+	if v.Unmet == "" {
+		t.warnAtEnd(&v, expected, settled, how.RequireNoLoss)
+	}
+	return v
+}
+
+// breaches returns the findings that fail a test without RequireNoLoss. expected are the topics of its expectations.
+func (t *Test) breaches(r *audit.Report, expected []string, isLast bool) []audit.Finding {
+	calls, extras := t.sentCalls(), extrasIn(r)
+	breaksPromise := func(f audit.Finding) bool {
+		isExpected := slices.Contains(expected, f.Topic)
+		switch {
+		case f.Kind == audit.Missing:
+			return isExpected
+		case f.Kind == audit.Extra:
+			return isExpected && !auditor.IsInput(f.Producer) && !t.hasSeenExtras(&f, extras)
+		case calls[f.Topic] == nil || len(f.Basis.Promised) == 0:
+			return false
+		}
+		return f.IsLoss() || !t.hasSeenCopies(&f)
+	}
+	found := lists.Filter(r.Findings, breaksPromise)
+	if isLast && len(r.Lost()) > 0 {
+		isUnpromised := func(f audit.Finding) bool { return IsLossOfStored(&f) && f.Count > f.Basis.Identified }
+		found = append(found, lists.Filter(t.withoutSeen(r).Findings, isUnpromised)...)
+	}
+	return found
+}
+
+// IsLossOfStored reports whether a finding is about lost records of a client that a broker has acknowledged or stored.
+// With acks=0, a record without an offset may only have come too late, as after the deletion of its topic.
+func IsLossOfStored(f *audit.Finding) bool {
+	wasNeverStored := f.Producer != nil && f.Producer.Acks == 0 && f.First < 0
+	return f.IsLoss() && !auditor.IsInput(f.Producer) && !wasNeverStored
+}
+
+// NoLoss checks that no records are lost or duplicated, and that they are as expected. If it passes before an accident is
+// over, the record may still be in its producer. [Test.Judge] then repeats the check.
+func (t *Test) NoLoss() Verdict {
+	early := slices.ContainsFunc(t.stage.Accidents(), func(a Accident) bool { return !a.Over() })
+	r := t.Report()
+	v := t.judgeLosses(r, t.Own(r), t.becauseOfNoLoss())
+	if early && isEmpty(r) {
+		v.Warnings = []string{} // The records have yet to come.
+	}
+	defer t.lock()()
+	t.repeat = early && v.Unmet == ""
+	t.isInformed = true
+	return v
+}
+
+// WillRepeat reports whether [Test.Judge] has to repeat [Test.NoLoss].
+func (t *Test) WillRepeat() bool {
+	defer t.lock()()
+	return t.repeat
+}
+
+func (t *Test) becauseOfNoLoss() string {
+	return "The test fails because of " + callsite.Method(t.latestSite(), "RequireNoLoss") + "."
+}
+
+// judgeLosses is the verdict of RequireNoLoss on the part of a report that the test has to answer for.
+func (t *Test) judgeLosses(r, own *audit.Report, reason string) Verdict {
+	v := Verdict{Warnings: []string{}, Report: r}
+	if t.failFor(&v, own.Find(failing...), reason); v.Unmet == "" {
+		t.warnOfDoubts(&v, own)
+	}
+	return v
+}
+
+// failFor lets a verdict fail for some findings, unless the test accepts them. reason is for [Test.Failure].
+func (t *Test) failFor(v *Verdict, findings []audit.Finding, reason string) {
+	v.Failing = Unaccepted(findings, t.acceptedKinds())
+	if len(v.Failing) == 0 {
+		return
+	}
+	site := t.latestSite()
+	kinds := lists.Map(KindsToAccept(v.Failing), func(kind string) string { return `"` + kind + `"` })
+	v.Unmet = fmt.Sprintf("%s\nIf the test means to cause this, call %s(%s).",
+		t.Failure(v.Report, reason), callsite.Method(site, "Accept"), strings.Join(kinds, ", "))
+}
+
+// Accept lets findings of some kinds pass. What the owner accepts also holds for the other tests.
+func (t *Test) Accept(kinds ...audit.Kind) error {
+	if len(kinds) == 0 || slices.ContainsFunc(kinds, func(kind audit.Kind) bool { return !slices.Contains(failing, kind) }) {
+		return fmt.Errorf("%w: cannot accept %q: name some of the kinds that can fail a test, which are %q", cluster.ErrArgument, kinds, failing)
+	}
+	defer t.lock()()
+	t.accepted = append(t.accepted, kinds...)
+	return nil
+}
+
+// AcceptAlways is [Test.Accept] for all tests, now and later.
+func (s *Stage) AcceptAlways(kinds []audit.Kind) {
+	s.tests.mu.Lock()
+	defer s.tests.mu.Unlock()
+	s.tests.accepted = kinds
+}
+
+func (t *Test) acceptedKinds() []audit.Kind {
+	owner := t.stage.Owner()
+	defer t.lock()()
+	return slices.Concat(t.accepted, owner.accepted, t.stage.tests.accepted)
+}
+
+// Unaccepted returns the findings that some accepted kinds do not cover.
+func Unaccepted(findings []audit.Finding, accepted []audit.Kind) []audit.Finding {
+	return lists.Filter(findings, func(f audit.Finding) bool {
+		return !slices.Contains(accepted, f.Kind) && !slices.Contains(accepted, familyOf(f))
+	})
+}
+
+// KindsToAccept returns the fewest kinds that cover some findings.
+func KindsToAccept(findings []audit.Finding) []string {
+	kinds := lists.Map(findings, func(f audit.Finding) string { return string(familyOf(f)) })
+	slices.Sort(kinds)
+	return slices.Compact(kinds)
+}
+
+// familyOf returns the kind that covers a finding together with the others about the same records.
+func familyOf(f audit.Finding) audit.Kind {
+	switch {
+	case f.IsLoss() || f.Kind == audit.Missing:
+		return audit.Lost
+	case f.Basis.ExplainedBy == string(audit.Duplicated):
+		return audit.Duplicated
+	}
+	return f.Kind
+}
+
+// FinishOpenTests ends the tests that other processes have left open, before the cluster closes. It returns their failures.
+func (s *Stage) FinishOpenTests() (failures string) {
+	for _, t := range s.openTests() {
+		failures = strings.TrimSpace(failures + "\n\n" + t.Judge(Ending{}).Unmet)
+		t.End(false)
+	}
+	return failures
+}
+
+// CheckNoLoss returns the failure of [Stage.RequireNoLoss] for the findings that no test has seen. The cluster must have
+// made its last report.
+func (s *Stage) CheckNoLoss(last *audit.Report) error {
+	owner := s.Owner()
+	if !s.RequireNoLoss || len(Unaccepted(owner.Own(last).Find(failing...), owner.acceptedKinds())) == 0 {
+		return nil
+	}
+	return fmt.Errorf("minikafka: %s", owner.Failure(last, "Close fails because of RequireNoLoss."))
+}
+
+// Failure returns a report as the text of a failed test, which begins with a line of that test and its record. reason becomes
+// a note, unless it is "".
+func (t *Test) Failure(r *audit.Report, reason string) string {
+	shown := t.Show(r)
+	shown.Findings = slices.Clone(shown.Findings)
+	for i, f := range shown.Findings {
+		shown.Findings[i].Site = cmp.Or(f.Site, t.latestSite())
+	}
+	if reason != "" {
+		shown.Limits = append([]string{reason}, shown.Limits...)
+	}
+	return t.text(shown)
+}
+
+// text prints a report that [Test.Show] has returned.
+func (t *Test) text(shown *audit.Report) string {
+	unlock := t.lock()
+	framework := t.framework
+	unlock()
+	return strings.TrimSpace(shown.StringFor(framework))
+}
