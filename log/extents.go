@@ -26,13 +26,27 @@ func (d *DB) Extents() map[PartitionID]Extent {
 
 // Extents is [DB.Extents] for a closed file. It does not write to it.
 func Extents(path string) (all map[PartitionID]Extent, err error) {
-	err = ViewFile(path, func(tx *bolt.Tx) error {
+	err = viewLogs(path, func(d *DB) { all = d.Extents() })
+	return all, err
+}
+
+// ViewPartition calls look with a log of a closed file, if the file has that log. look may only read it.
+func ViewPartition(path string, id PartitionID, look func(*Partition)) error {
+	return viewLogs(path, func(d *DB) {
+		if p := d.parts[id]; p != nil {
+			look(p)
+		}
+	})
+}
+
+func viewLogs(path string, look func(*DB)) error {
+	return ViewFile(path, func(tx *bolt.Tx) error {
 		d := newDB(Options{Now: time.Now})
+		d.bolt = tx.DB()
 		_, _, err := d.loadPartitions(tx)
 		if err == nil {
-			all = d.Extents()
+			look(d)
 		}
 		return err
 	})
-	return all, err
 }

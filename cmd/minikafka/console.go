@@ -3,7 +3,6 @@ package main
 import (
 	"fmt"
 	"io"
-	"maps"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -16,7 +15,6 @@ import (
 // consoleFlag is --console. Without the flag, its methods do nothing.
 type consoleFlag struct {
 	address string
-	timers  console.Timers
 	server  *console.Server
 }
 
@@ -46,12 +44,6 @@ func (f *consoleFlag) listen() (stop func(), err error) {
 	return f.server.Close, nil
 }
 
-// setTimers takes --timings, and the configs that are times. Other configs may have passwords.
-func (f *consoleFlag) setTimers(timings string, configs map[string]string) {
-	f.timers = console.Timers{Kafka: strings.EqualFold(timings, "kafka"), Configs: maps.Clone(configs)}
-	maps.DeleteFunc(f.timers.Configs, func(name, _ string) bool { return !strings.HasSuffix(name, ".ms") })
-}
-
 // keepURL lets the next start over a data directory have the same URL, if the port is the same.
 func (f *consoleFlag) keepURL(dataDir string) error {
 	if f.server == nil || dataDir == "" || f.address == "0" || strings.HasSuffix(f.address, ":0") {
@@ -64,11 +56,11 @@ func (f *consoleFlag) keepURL(dataDir string) error {
 }
 
 // serve starts the console, and prints and returns its URL.
-func (f *consoleFlag) serve(c cluster.Cluster, e *control.Executor, stderr io.Writer) (url string) {
+func (f *consoleFlag) serve(c cluster.Cluster, e *control.Executor, o cluster.Options, stderr io.Writer) (url string) {
 	if f.server == nil {
 		return ""
 	}
-	f.server.Serve(c, e, f.timers)
+	f.server.Serve(c, e, o)
 	_, _ = fmt.Fprintln(stderr, "minikafka: the console is at", f.server.URL)
 	if f.server.Exposed {
 		_, _ = fmt.Fprintln(stderr, "minikafka: other machines can reach the console, without encryption: anyone with its URL can read and delete all records")

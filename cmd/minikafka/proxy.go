@@ -107,7 +107,7 @@ func (f *proxyFlags) run(cmd *cobra.Command, o *clientOptions) (err error) {
 		return err
 	}
 	executor := control.NewExecutor(p)
-	s := started{p.Bootstrap(), socket.Path, dir, f.console.serve(p, executor, cmd.ErrOrStderr())}
+	s := started{p.Bootstrap(), socket.Path, dir, f.console.serve(p, executor, cluster.Options{}, cmd.ErrOrStderr())}
 	if err := s.print(cmd.OutOrStdout(), o.json); err != nil {
 		return failure(err)
 	}

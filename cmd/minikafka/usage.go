@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 	"path/filepath"
-	"regexp"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -31,7 +30,7 @@ func flagError(cmd *cobra.Command, err error) error {
 		return fmt.Errorf("%w: %s", err, adviseOnFlag(cmd, unknown.GetSpecifiedName()))
 	}
 	if invalid, is := errors.AsType[*pflag.InvalidValueError](err); is {
-		return fmt.Errorf("--%s %q: %w", invalid.GetFlag().Name, invalid.GetValue(), whyInvalid(invalid))
+		return control.InvalidFlag(invalid)
 	}
 	return fmt.Errorf("%w: see %s --help", err, cmd.CommandPath())
 }
@@ -46,26 +45,6 @@ func warnOfTildes(cmd *cobra.Command, _ []string) {
 				f.Name, f.Value)
 		}
 	})
-}
-
-// whyInvalid explains the value of a flag by the flag's type, because each release of pflag has other words for it.
-func whyInvalid(invalid *pflag.InvalidValueError) error {
-	if hint, is := errors.AsType[control.AmountError](invalid); is {
-		return hint
-	}
-	switch strings.TrimSuffix(invalid.GetFlag().Value.Type(), "Slice") {
-	case "duration":
-		return errors.New("write a time such as 500ms or 2m")
-	case "bool":
-		return errors.New("write true or false")
-	case "int", "int16", "int32", "int64", "uint", "uint64", "float64":
-		if regexp.MustCompile(`^-?\d+$`).MatchString(invalid.GetValue()) {
-			return errors.New("the number is too large or too small")
-		}
-		return errors.New("this is not a number")
-	default:
-		return errors.Unwrap(invalid) // It is from one of our own types.
-	}
 }
 
 // commandWords replaces the names of Go's options and methods in messages.

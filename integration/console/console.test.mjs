@@ -1,29 +1,18 @@
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
-import { writeFile } from 'node:fs/promises'
 import { createServer } from 'node:http'
-import { join } from 'node:path'
 import { test } from 'node:test'
+import './actions.mjs'
+import './copies.mjs'
 import './crowd.mjs'
 import './guide.mjs'
+import './knowledge.mjs'
 import './project.mjs'
+import './sequences.mjs'
 import './truth.mjs'
-import { browser, folder, open, run, start } from './harness.mjs'
+import { browser, folder, open, orders, repeat, run, start } from './harness.mjs'
 
-// No timer changes the ISR, however slow the machine is.
-const orders = ['--topic=orders=0:1:2', '--set=replica.lag.time.max.ms=600000', '--set=broker.session.timeout.ms=600000']
 const markup = '<img src=x onerror=alert(1)>'
-
-/** Runs both copies of the clicks. @param {Awaited<ReturnType<open>>} ui @param {RegExp} [finding] what they must fail with */
-async function repeat(ui, finding) {
-  const script = await ui.copy('Shell script'), source = await ui.copy('Go test'), file = join(folder, 'replay_test.go')
-  await writeFile(file, source)
-  const [shell, go] = await Promise.all([run('sh', '-c', script), run('go', 'test', '-count=1', file)])
-  assert.equal(shell.code, finding ? 3 : 0, script + shell.output)
-  assert.equal(go.code, finding ? 1 : 0, source + go.output)
-  if (finding) for (const { output } of [shell, go]) assert.match(output, finding)
-  return script
-}
 
 test('a click loses a record, and the copies lose it again', async t => {
   const cluster = await start(t, 'serve', ...orders), ui = await open(t, cluster.url)

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdtemp, rm } from 'node:fs/promises'
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { connect, createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -16,6 +16,8 @@ import { chromium } from 'playwright-core'
 
 export const browser = await chromium.launch({ executablePath: process.env.CHROMIUM, args: ['--disable-gpu', '--disable-quic'] })
 export const folder = await mkdtemp(join(tmpdir(), 'console-'))
+const protocol = await readFile(join(process.env.REPOSITORY ?? '', 'internal/command/control/protocol.go'), 'utf8')
+const version = Number(/const Version = (\d+)/.exec(protocol)?.[1])
 /** A failed hook of a test skips its later ones, which may be those that stop a cluster. @type {(() => unknown)[]} */
 const stops = []
 after(async () => {
@@ -23,6 +25,17 @@ after(async () => {
   await browser.close()
   await rm(folder, { recursive: true })
 })
+
+// No timer changes the ISR, however slow the machine is.
+export const orders = ['--topic=orders=0:1:2', '--set=replica.lag.time.max.ms=600000', '--set=broker.session.timeout.ms=600000']
+
+/** Returns a function that draws a whole number below its argument. @param {number} state */
+export function generator(state) {
+  return (/** @type {number} */ below) => {
+    state = (Math.imul(state, 1664525) + 1013904223) >>> 0
+    return Math.floor(state / 2 ** 32 * below)
+  }
+}
 
 /** Runs a command to its end. @param {string} command @param {string[]} args */
 export async function run(command, ...args) {
@@ -47,7 +60,7 @@ export async function start(t, ...args) {
   const socket = `${await mkdtemp(join(folder, 'cluster-'))}/socket`, control = `--control=${socket}`
   const child = spawn('minikafka', [args[0], '--console', ...args.slice(1), control, '--json', '--listen=127.0.0.1:0', '--with-parent'])
   const ended = once(child, 'exit')
-  const stop = () => child.kill() && ended
+  const stop = () => child.kill() && child.kill('SIGCONT') && ended // A test may have frozen it.
   t.after(stop)
   stops.push(stop)
   const printed = new Promise(resolve => createInterface(child.stderr).on('line', line => line.includes('console is at') && resolve(line)))
@@ -67,7 +80,7 @@ export async function start(t, ...args) {
     /** Sends a request to the control socket, which costs less than a command. @param {object} request */
     async ask(request) {
       const connection = connect(socket)
-      connection.write(`${JSON.stringify(request)}\n`)
+      connection.write(`${JSON.stringify({ version, ...request })}\n`)
       const [response] = await once(createInterface(connection), 'line')
       assert.equal(JSON.parse(response).error, undefined)
     },
@@ -113,6 +126,18 @@ export async function open(t, url, timezoneId = 'UTC') {
       await page.locator('dialog .primary').press('Enter')
       await page.locator('dialog').waitFor({ state: 'detached' })
     },
+    /** Clicks a button, and waits until the cluster has responded. @param {string} name @param {string} [within] */
+    async act(name, within) {
+      await Promise.all([page.waitForResponse(/api\/do/), press(name, within)])
+      await page.locator('#waiting p').first().waitFor({ state: 'detached' })
+    },
+    /** Opens "Copy as test", and returns what the dialog says about the test. */
+    async verdict() {
+      await press('Copy as test')
+      const verdict = page.locator('.verdict :is(.good, .warn)')
+      await verdict.waitFor({ timeout: 180000 })
+      return verdict.innerText()
+    },
     /** @param {string} language */
     async copy(language) {
       await press('Copy as test')
@@ -123,4 +148,15 @@ export async function open(t, url, timezoneId = 'UTC') {
       return page.evaluate(() => navigator.clipboard.readText())
     },
   }
+}
+
+/** Runs both copies of the clicks. @param {Awaited<ReturnType<open>>} ui @param {RegExp} [finding] what they must fail with */
+export async function repeat(ui, finding) {
+  const script = await ui.copy('Shell script'), source = await ui.copy('Go test'), file = join(folder, 'replay_test.go')
+  await writeFile(file, source)
+  const [shell, go] = await Promise.all([run('sh', '-c', script), run('go', 'test', '-count=1', file)])
+  assert.equal(shell.code, finding ? 3 : 0, script + shell.output)
+  assert.equal(go.code, finding ? 1 : 0, source + go.output)
+  if (finding) for (const { output } of [shell, go]) assert.match(output, finding)
+  return script
 }

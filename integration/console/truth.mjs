@@ -4,20 +4,12 @@ import assert from 'node:assert/strict'
 import { readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { folder, freePort, open, start } from './harness.mjs'
+import { folder, freePort, generator, open, start } from './harness.mjs'
 
 /** @typedef {Awaited<ReturnType<open>>} UI */
 
 const seed = Number(process.env.MINIKAFKA_SEED ?? 1), tailRows = 50, hourMs = 3600000
 const values = '#Records tbody td:nth-child(5)'
-
-/** Returns a function that draws a whole number below its argument. @param {number} state */
-function generator(state) {
-  return (/** @type {number} */ below) => {
-    state = (Math.imul(state, 1664525) + 1013904223) >>> 0
-    return Math.floor(state / 2 ** 32 * below)
-  }
-}
 
 /** Waits until the table has exactly these values. @param {UI} ui @param {string[]} want @param {string} when */
 async function expectRows({ page }, want, when) {
@@ -115,7 +107,6 @@ test(`after each change, the live tail has the last of minikafka records (MINIKA
     if (mode === 'hidden') await setHidden(ui, false)
     await reloaded
     if (mode === 'paused' && change === 're-created') {
-      // If the page has seen the cluster without the topic, it has ended the pause.
       const hasText = new RegExp(`^(${shown.join('|')})$`)
       await ui.page.locator(values, { hasText }).first().waitFor({ state: 'detached' })
       await ui.press('Records')
@@ -147,9 +138,11 @@ test('a page, a search and an open record lose what is deleted', async t => {
     await cluster.command(...command.split(' '))
   }
   await ui.see('.note', 'No more records')
-  await ui.see('.note', '"Show" goes back to the first page')
-  await ui.press('Show')
+  await ui.see('.note', 'Records before this page are not shown')
+  await ui.press('Previous page')
   await expectRows(ui, ['again'], 'on the first page after a truncation')
+  await write('more')
+  await ui.see('.note', 'More records follow')
   await ui.press('Next page')
 
   await setHidden(ui, true)
@@ -205,26 +198,16 @@ test('the page says that its data directory is gone', async t => {
   await ui.shoot('disk')
 })
 
-test('the page returns to a topic that is created again, unless the user has gone elsewhere', async t => {
-  const cluster = await start(t, 'serve', '--brokers=1', '--topic=audit-log,billing,orders')
-  const ui = await open(t, `${cluster.url}#Records/orders/0`), topic = ui.page.getByLabel('Topic', { exact: true })
-  /** @param {() => Promise<unknown>} meanwhile */
-  const recreate = async meanwhile => {
-    await topic.selectOption('orders')
-    await cluster.command('topics', 'delete', 'orders')
-    await ui.page.waitForURL(/#Records\/audit-log\//)
-    await meanwhile()
-    await cluster.command('topics', 'create', 'orders')
-    await ui.see('.place option', 'orders')
-  }
-
-  await recreate(() => ui.page.waitForResponse(/api\/status/))
+test('the page stays with a deleted topic, and shows it when it is created again', async t => {
+  const cluster = await start(t, 'serve', '--brokers=1', '--topic=audit-log,orders')
+  const ui = await open(t, `${cluster.url}#Records/orders/0`)
+  await ui.see('h2', 'Records of orders')
+  await cluster.command('topics', 'delete', 'orders')
+  await ui.see('h2', 'orders does not exist')
+  assert.equal(await ui.page.getByLabel('Topic', { exact: true }).inputValue(), 'orders')
+  await cluster.command('topics', 'create', 'orders')
   await cluster.command('produce', 'orders', 'a book')
   await expectRows(ui, ['a book'], 'after orders has returned')
-  await recreate(() => topic.selectOption('billing'))
-  assert.equal(await topic.inputValue(), 'billing')
-  await recreate(() => ui.page.goto(`${cluster.url}#Records/billing/0`))
-  assert.equal(await topic.inputValue(), 'billing')
 })
 
 test('after a burst with one timestamp, the live tail has the last records of all partitions', async t => {

@@ -97,6 +97,9 @@ type Engine interface {
 	// Peek returns a replica's log. It returns nil if the broker is down, or if a read might meet a
 	// fault of its disk. It needs [SeeInside].
 	Peek(broker int32, topic string, partition int32) *log.Partition
+	// PeekStopped calls look with a replica's log in the file of a stopped broker, if the file has that log. The broker
+	// cannot start meanwhile. It needs [SeeInside].
+	PeekStopped(ctx context.Context, broker int32, topic string, partition int32, look func(*log.Partition)) error
 	// NewEpoch raises a partition's leader epoch, and keeps its leader. It needs [SeeInside].
 	NewEpoch(topic string, partition int32) error
 	// Propagate waits until all brokers have the controller's metadata. It needs [SeeInside].

@@ -58,6 +58,8 @@ type Record struct {
 	Time   time.Time `json:"time"`   // its timestamp
 	Key    string    `json:"key,omitempty"`
 	Value  string    `json:"value"`
+	// Tombstone is set if the value is null, and not just empty.
+	Tombstone bool `json:"tombstone,omitempty"`
 }
 
 // MarshalJSON encodes the record with any timestamp. One that JSON has no date for is given in milliseconds, as "ts".

@@ -54,17 +54,22 @@ const (
 )
 
 // text is the beginning of a key and of a value.
-type text struct{ key, value string }
+type text struct {
+	key, value string
+	tombstone  bool
+}
+
+func textOf(r *log.Record) *text { return &text{clip(r.Key), clip(r.Value), r.Value == nil} }
 
 func (t *text) size() int { return textOverhead + len(t.key) + len(t.value) }
 
 func (t *text) record(offset, timestampMs int64) audit.Record {
-	return audit.Record{Offset: offset, Time: time.UnixMilli(timestampMs), Key: t.key, Value: t.value}
+	return audit.Record{Offset: offset, Time: time.UnixMilli(timestampMs), Key: t.key, Value: t.value, Tombstone: t.tombstone}
 }
 
 // reportRecord copies a record for a report.
 func reportRecord(r *log.Record, offset int64) audit.Record {
-	return audit.Record{Offset: offset, Time: time.UnixMilli(r.Timestamp), Key: clip(r.Key), Value: clip(r.Value)}
+	return textOf(r).record(offset, r.Timestamp)
 }
 
 func clip(b []byte) string {

@@ -271,7 +271,7 @@ func (e *evidence) setTexts(wanted []occurrence) {
 			if records == nil {
 				records = a.records()
 			}
-			r.text = &text{clip(records[r.index].Key), clip(records[r.index].Value)}
+			r.text = textOf(&records[r.index])
 			e.report.textRoom -= r.text.size()
 			e.texts++
 		}

@@ -18,14 +18,15 @@ import (
 	"github.com/minikafka/minikafka"
 	"github.com/minikafka/minikafka/internal/command/console"
 	"github.com/minikafka/minikafka/internal/command/control"
+	"github.com/minikafka/minikafka/server/cluster"
 )
 
 // The tests of the page are in integration/console.
 
-func start(t *testing.T) (*minikafka.Cluster, string) {
+func start(t *testing.T, options ...minikafka.Option) (*minikafka.Cluster, string) {
 	t.Helper()
 	t.Parallel()
-	c := minikafka.Start(t, minikafka.Topic("orders", 1))
+	c := minikafka.Start(t, append(options, minikafka.Topic("orders", 1))...)
 	s, err := console.Listen(":0")
 	if err != nil {
 		t.Fatal(err)
@@ -34,7 +35,7 @@ func start(t *testing.T) (*minikafka.Cluster, string) {
 	if s.Exposed {
 		t.Fatal("an address without a host is not on the loopback interface")
 	}
-	s.Serve(c.Unchecked(), control.NewExecutor(c.Unchecked()), console.Timers{})
+	s.Serve(c.Unchecked(), control.NewExecutor(c.Unchecked()), cluster.Options{})
 	return c, s.URL
 }
 
@@ -89,6 +90,14 @@ func TestOnlyThePageChangesTheCluster(t *testing.T) {
 	}
 	if _, answer := (request{"POST", do, "", own}).send(t, crash); c.Broker(0).State() != minikafka.Crashed {
 		t.Errorf("the page cannot crash a broker: %s", answer)
+	}
+}
+
+func TestLargeRequestNamesTheLimit(t *testing.T) {
+	_, page := start(t)
+	query := fmt.Sprintf(`{"verb":"produce","args":[%q]}`, strings.Repeat("x", 8<<20))
+	if _, answer := (request{method: "POST", url: page + "api/do"}).send(t, query); !strings.Contains(string(answer), "at most 8 MiB") {
+		t.Errorf("the response is %.200s", answer)
 	}
 }
 
@@ -186,4 +195,19 @@ func TestTheLibraryDoesNotLinkTheConsole(t *testing.T) {
 	if deps, err := exec.CommandContext(t.Context(), "go", "list", "-deps", "../../..").Output(); err != nil || strings.Contains(string(deps), "internal/command/console") {
 		t.Errorf("%v\n%s", err, deps)
 	}
+}
+
+func TestLogOfStoppedBroker(t *testing.T) {
+	c, page := start(t, minikafka.Brokers(3))
+	c.Produce("orders", 0, minikafka.Record{Value: []byte("a book")})
+	c.Broker(1).Crash()
+	c.Produce("orders", 0, minikafka.Record{Value: []byte("a pen")})
+	stored := ask[struct {
+		LogEnd int64 `json:"log_end"`
+		Cells  []struct{ Value []byte }
+	}](t, page+"api/stopped", `{"topic":"orders","broker":1}`)
+	if stored.LogEnd != 1 || len(stored.Cells) != 1 || string(stored.Cells[0].Value) != "a book" {
+		t.Errorf("the stopped broker has %+v, want only the first record", stored)
+	}
+	c.Broker(1).Restart() // The file is free again.
 }

@@ -48,6 +48,7 @@ type sample struct {
 	Partition *cluster.PartitionState `json:"partition"` // nil if it is unknown
 	TopicID   string                  `json:"topic_id"`  // "" if it is unknown
 	Accidents []accident.Status       `json:"accidents"`
+	Chaos     bool                    `json:"chaos"`
 }
 
 type picture struct {
@@ -57,8 +58,7 @@ type picture struct {
 	// Acknowledgements and aborts do not count, because they are routine.
 	Events   []audit.Event `json:"events"`
 	Eventful bool          `json:"eventful"`
-	// Cells are the replicas' records from the offset From, by broker.
-	From  int64            `json:"from"`
+	// Cells are the records of the last offsets, by running broker.
 	Cells map[int32][]cell `json:"cells"`
 }
 
@@ -75,7 +75,7 @@ func (v views) picture(ctx context.Context, q pictureQuery) (picture, error) {
 	p := picture{cursor: q.cursor, Events: []audit.Event{}, Cells: map[int32][]cell{}}
 	for {
 		p.addEvents(v.stage.Ledger, q.place)
-		p.sample = sample{Partition: q.state(v.cluster), Accidents: accidents(v.cluster)}
+		p.sample = sample{Partition: q.state(v.cluster), Accidents: accidents(v.cluster), Chaos: v.executor.RunsChaos()}
 		if p.Partition != nil {
 			p.TopicID = v.topicID(ctx, *p.Partition)
 		}
@@ -134,15 +134,38 @@ func (p *picture) addCells(stage *engine.Stage) {
 	if p.Partition == nil {
 		return
 	}
+	var first int64
 	for _, l := range p.Partition.Logs {
-		p.From = max(p.From, l.LogEnd-pictureRows)
+		first = max(first, l.LogEnd-pictureRows)
 	}
 	for _, l := range p.Partition.Logs {
-		from := max(p.From, l.LogStart)
+		from := max(first, l.LogStart)
 		if stage.Can(engine.SeeInside) && from < l.LogEnd {
 			p.Cells[l.Broker] = cells(stage.Peek(l.Broker, p.Partition.Topic, p.Partition.Partition), from, l.LogEnd)
 		}
 	}
+}
+
+type replicaQuery struct {
+	place
+	Broker int32
+}
+
+// stoppedLog is the end of a log in the file of a stopped broker.
+type stoppedLog struct {
+	LogStart int64  `json:"log_start"`
+	LogEnd   int64  `json:"log_end"`
+	Cells    []cell `json:"cells"`
+}
+
+// stopped reads a replica of a stopped broker. That opens its file, so the page asks only once for each stop.
+func (v views) stopped(ctx context.Context, q replicaQuery) (s stoppedLog, err error) {
+	err = v.stage.PeekStopped(ctx, q.Broker, q.Topic, q.Partition, func(l *log.Partition) {
+		s.LogStart = l.LogStartOffset()
+		s.LogEnd = l.LogEndOffset()
+		s.Cells = cells(l, max(s.LogStart, s.LogEnd-pictureRows), s.LogEnd)
+	})
+	return s, err
 }
 
 // cells returns nil if the log cannot be read. The page then shows offsets only.

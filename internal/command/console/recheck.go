@@ -10,7 +10,7 @@ import (
 // These are the states of a record, beside those of control.Found.Transaction.
 const (
 	gone    = "gone"
-	unknown = "unknown" // its partition has no leader
+	unknown = "unknown" // its partition has no leader, or its offset is above the high watermark
 )
 
 type recheckQuery struct {
@@ -44,6 +44,12 @@ func (v views) recheck(ctx context.Context, q recheckQuery) (map[int64]string, e
 	}
 	transactions, err := v.executor.Uncommitted(ctx, q.Topic, q.Partition, existing)
 	states := q.allAre(gone)
+	for offset := range states {
+		// After a restart, the high watermark begins at its last checkpoint.
+		if s.HighWatermark <= offset && offset < s.Log(s.Leader).LogEnd {
+			states[offset] = unknown
+		}
+	}
 	for _, offset := range existing {
 		states[offset] = transactions[offset]
 	}

@@ -1,11 +1,12 @@
 package console
 
 import (
+	"bytes"
 	"context"
 	"encoding/base64"
-	"encoding/binary"
 	"fmt"
-	"hash/maphash"
+	"hash/crc32"
+	"hash/fnv"
 	"maps"
 	"slices"
 	"time"
@@ -51,25 +52,26 @@ type record struct {
 	Size      int // of the whole value
 	// Sum tells the record from one that later gets its offset.
 	Sum string
+	// Hit is the value from the text of a search on, if the value is cut before that text.
+	Hit []byte `json:",omitempty"`
 }
 
 func shorten(r control.Found) record {
-	short := record{r, r.Timestamp.UnixMilli(), len(r.Value), sumOf(r.Record)}
+	short := record{Found: r, Timestamp: r.Timestamp.UnixMilli(), Size: len(r.Value), Sum: sumOf(r.Record)}
 	short.Value = head(r.Value, valueBytes)
 	return short
 }
 
-var sumSeed = maphash.MakeSeed()
-
-// sum returns a checksum of eight characters.
+// sum returns a checksum of eight characters. It is the same in each process, because a page outlives a restart.
 func sum(value any) string {
-	bits := binary.BigEndian.AppendUint64(nil, maphash.String(sumSeed, fmt.Sprint(value)))
-	return base64.RawURLEncoding.EncodeToString(bits[:6])
+	hash := fnv.New64a()
+	_, _ = fmt.Fprint(hash, value) // a hash takes all
+	return base64.RawURLEncoding.EncodeToString(hash.Sum(nil)[2:])
 }
 
 func sumOf(r cluster.Record) string {
 	fields := []any{r.Partition, r.Offset, r.Timestamp.UnixMilli()}
-	add := func(b []byte) { fields = append(fields, b == nil, maphash.Bytes(sumSeed, b)) }
+	add := func(b []byte) { fields = append(fields, b == nil, crc32.ChecksumIEEE(b)) }
 	add(r.Key)
 	add(r.Value)
 	for _, h := range r.Headers {
@@ -215,7 +217,14 @@ func (v views) search(ctx context.Context, q searchQuery) (object, error) {
 		return nil, fmt.Errorf("no partition of %s has a leader", q.Topic)
 	}
 	page, err := v.executor.Search(ctx, q.Reading, q.Filter, min(max(1, q.Limit), pageRecords))
-	records := append([]record{}, lists.Map(page.Records, shorten)...)
+	records := []record{}
+	for _, found := range page.Records {
+		r := shorten(found)
+		if at := bytes.Index(found.Value, []byte(q.Text)); at >= 0 && at+len(q.Text) > valueBytes {
+			r.Hit = head(found.Value[at:], len(q.Text)+cellBytes)
+		}
+		records = append(records, r)
+	}
 	return object{"records": records, "reading": page.Reading, "searched": page.Searched, "offline": offline}, err
 }
 

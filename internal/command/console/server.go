@@ -11,6 +11,7 @@ import (
 	"crypto/subtle"
 	"embed"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net"
 	"net/http"
@@ -89,8 +90,9 @@ func (s *Server) KeepToken(dir string) error {
 }
 
 // Serve shows a cluster in the background, until Close. The executor is that of the control socket.
-func (s *Server) Serve(c cluster.Cluster, e *control.Executor, t Timers) {
-	v := views{c, engine.Of(c), e, t, rand.Text(), new(atomic.Pointer[[]audit.Total])}
+// Copied tests get their setup from the options with which the cluster was started.
+func (s *Server) Serve(c cluster.Cluster, e *control.Executor, o cluster.Options) {
+	v := views{c, engine.Of(c), e, setupOf(o), rand.Text(), new(atomic.Pointer[[]audit.Total])}
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /{token}/{$}", serveFile)
 	mux.HandleFunc("GET /{token}/{file}", serveFile)
@@ -98,7 +100,7 @@ func (s *Server) Serve(c cluster.Cluster, e *control.Executor, t Timers) {
 		"about": answer(v.about), "status": answer(v.status), "picture": answer(v.picture), "records": answer(v.records),
 		"configs": answer(v.configs), "sizes": answer(v.sizes), "audit": answer(v.audit), "do": answer(v.do),
 		"search": answer(v.search), "value": answer(v.value), "recheck": answer(v.recheck), "partition": answer(v.partition),
-		"groups": answer(v.groups), "producers": answer(v.producers),
+		"groups": answer(v.groups), "producers": answer(v.producers), "stopped": answer(v.stopped), "rehearse": answer(v.rehearse),
 	} {
 		mux.Handle("POST /{token}/api/"+name, handler)
 	}
@@ -154,6 +156,9 @@ func answer[Query, Result any](f func(context.Context, Query) (Result, error)) h
 		var q Query
 		var result Result
 		err := json.NewDecoder(http.MaxBytesReader(w, r.Body, maxRequestBytes)).Decode(&q)
+		if errors.As(err, new(*http.MaxBytesError)) {
+			err = fmt.Errorf("the console takes at most %d MiB in one request: write larger records with minikafka produce", maxRequestBytes>>20)
+		}
 		if err == nil {
 			result, err = f(r.Context(), q)
 		}

@@ -2,6 +2,7 @@ package console
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -13,6 +14,7 @@ import (
 	"github.com/minikafka/minikafka/internal/engine"
 	"github.com/minikafka/minikafka/internal/protocol/configs"
 	"github.com/minikafka/minikafka/server/audit"
+	"github.com/minikafka/minikafka/server/broker"
 	"github.com/minikafka/minikafka/server/cluster"
 )
 
@@ -21,18 +23,10 @@ type views struct {
 	cluster  cluster.Cluster
 	stage    *engine.Stage
 	executor *control.Executor
-	timers   Timers
+	setup    setup
 	run      string // differs at each start, so that an open page notices a restart
 	// audited are the producers of the latest audit, which knows their acks.
 	audited *atomic.Pointer[[]audit.Total]
-}
-
-// Timers are how long the cluster takes to notice failures. Copied tests get the same.
-type Timers struct {
-	Kafka   bool              `json:"kafka"` // --timings kafka
-	Configs map[string]string `json:"configs,omitempty"`
-	// Version is that of --kafka-version, which also decides how the cluster fails over.
-	Version string `json:"version,omitempty"`
 }
 
 type object = map[string]any
@@ -46,11 +40,20 @@ func (v views) about(context.Context, struct{}) (object, error) {
 			help[verb.Name+" --"+flag.Name] = flag.Help
 		}
 	}
-	return object{"verbs": verbs, "help": help, "timers": v.timers, "run": v.run}, nil
+	return object{"verbs": verbs, "help": help, "setup": v.setup, "run": v.run}, nil
 }
 
-func (v views) do(ctx context.Context, req control.Request) (control.Response, error) {
-	return v.executor.Do(req.WithContext(ctx)), nil
+// outcome is the response to a click, and the time at which it was ready.
+type outcome struct {
+	control.Response
+	TimeMs int64 `json:"time_ms"`
+}
+
+func (v views) do(ctx context.Context, req control.Request) (outcome, error) {
+	if req.Verb == "topics delete" && slices.ContainsFunc(req.Args, broker.InternalTopic) {
+		return outcome{}, errors.New("an internal topic cannot be deleted: it has the state of groups or transactions")
+	}
+	return outcome{v.executor.Do(req.WithContext(ctx)), time.Now().UnixMilli()}, nil
 }
 
 // status has the time of the audit's clock, which may not be the browser's.
@@ -106,19 +109,48 @@ func (v views) sizes(ctx context.Context, _ struct{}) (map[string]int64, error) 
 	return sizes, nil
 }
 
-const maxFindings = 100
+// The page gets up to maxFindings findings, each with its last victimsShown records.
+const maxFindings, victimsShown = 100, 5
+
+// finding has its records as bytes, because a JSON string cannot hold all of them.
+type finding struct {
+	audit.Finding
+	Records []victim `json:"records"`
+}
+
+// victim is a record of a finding. Its key and value may be cut.
+type victim struct {
+	Offset, TimeMs int64
+	Key, Value     []byte
+}
+
+func findingOf(f audit.Finding) finding {
+	victims := lists.Map(last(f.All, victimsShown), func(r audit.Record) victim {
+		v := victim{Offset: r.Offset, TimeMs: r.Time.UnixMilli()}
+		if r.Key != "" {
+			v.Key = []byte(r.Key)
+		}
+		if !r.Tombstone {
+			v.Value = []byte(r.Value)
+		}
+		return v
+	})
+	f.All = nil
+	return finding{f, victims}
+}
 
 // audit returns the worst findings, and what they have cost: the page rests accordingly.
 func (v views) audit(context.Context, struct{}) (object, error) {
 	v.stage.Settle()
 	began := time.Now()
-	r := v.stage.Owner().Report().Brief()
+	r := v.stage.Owner().Report()
 	// There can be thousands of producers, so the page gets only those that it shows, from [views.producers].
 	v.audited.Store(new(r.Producers))
-	r.Producers = nil
-	redelivered := r.Count(audit.Redelivered) // is normal, and gets one line
-	r.Findings = slices.DeleteFunc(r.Findings, func(f audit.Finding) bool { return f.Kind == audit.Redelivered })
-	more := max(0, len(r.Findings)-maxFindings)
-	r.Timeline, r.Findings = nil, r.Findings[:len(r.Findings)-more]
-	return object{"report": r, "more": more, "redelivered": redelivered, "took_ms": time.Since(began).Milliseconds()}, nil
+	// Redeliveries are normal, and get one line.
+	findings := lists.Filter(r.Findings, func(f audit.Finding) bool { return f.Kind != audit.Redelivered })
+	return object{
+		"findings": append([]finding{}, lists.Map(head(findings, maxFindings), findingOf)...), "more": max(0, len(findings)-maxFindings),
+		"redelivered": r.Count(audit.Redelivered), "acknowledged": r.Acknowledged, "limits": r.Limits,
+		"from": r.From, "to": r.To, "took_ms": time.Since(began).Milliseconds(),
+	}, nil
 }

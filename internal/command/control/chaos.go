@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/minikafka/minikafka/internal/base/notify"
 	"github.com/minikafka/minikafka/server/cluster"
 )
 
@@ -15,6 +16,16 @@ type chaosResult struct {
 	Seed  uint64   `json:"seed"`
 	Steps []string `json:"steps"`
 }
+
+// RunsChaos reports whether the chaos of the command chaos has yet to end.
+func (e *Executor) RunsChaos() bool {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	return e.runsChaos()
+}
+
+// runsChaos needs e.mu.
+func (e *Executor) runsChaos() bool { return e.run != nil && !notify.Closed(e.run.Done()) }
 
 // chaos starts chaos, or ends it early.
 func (e *Executor) chaos(req Request) (string, any, error) {
@@ -37,12 +48,8 @@ func (e *Executor) chaos(req Request) (string, any, error) {
 		}
 		return "the chaos has ended", result{Verb: req.Verb}, nil
 	}
-	if e.run != nil {
-		select {
-		case <-e.run.Done():
-		default:
-			return "", nil, errors.New("chaos is already running: end it with chaos 0")
-		}
+	if e.runsChaos() {
+		return "", nil, errors.New("chaos is already running: end it with chaos 0")
 	}
 	e.run, err = e.cluster.Chaos(seed, cluster.ChaosOptions{For: d})
 	if err != nil {

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/spf13/pflag"
+
 	"github.com/minikafka/minikafka/internal/accident"
 	"github.com/minikafka/minikafka/internal/base/escape"
 	"github.com/minikafka/minikafka/internal/engine"
@@ -60,7 +62,11 @@ func (e *Executor) execute(req Request) (string, any, error) {
 	if req.Flags != nil {
 		flags := v.flagSet(&req)
 		for name, value := range req.Flags {
-			if err := flags.Set(name, value); err != nil {
+			err := flags.Set(name, value)
+			if invalid, is := errors.AsType[*pflag.InvalidValueError](err); is {
+				return "", nil, InvalidFlag(invalid)
+			}
+			if err != nil {
 				return "", nil, usageError{err}
 			}
 		}

@@ -68,10 +68,10 @@ type amountFlag[T int | time.Duration] struct {
 	kind, hint, word string
 }
 
-// AmountError says which values the count or the delay of a fault can have.
-type AmountError string
+// amountError says which values the count or the delay of a fault can have.
+type amountError string
 
-func (e AmountError) Error() string { return string(e) }
+func (e amountError) Error() string { return string(e) }
 
 func countFlag(n *int) pflag.Value {
 	return amountFlag[int]{n, 1, faults.Always, strconv.Atoi, "number", "1 or more", "always"}
@@ -92,7 +92,7 @@ func (f amountFlag[T]) Set(s string) error {
 	}
 	amount, err := f.parse(s)
 	if err != nil || amount < f.least {
-		return AmountError(fmt.Sprintf("set %s, or %q", f.hint, f.word))
+		return amountError(fmt.Sprintf("set %s, or %q", f.hint, f.word))
 	}
 	*f.value = amount
 	return nil

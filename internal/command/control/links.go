@@ -75,7 +75,11 @@ func delay(c cluster.Cluster, from, to cluster.Node, args []string) (string, err
 	if err != nil {
 		return "", err
 	}
-	return fmt.Sprintf("messages from %v to %v are %v to %v late", from, to, times[0], times[0]+times[1]), c.Delay(from, to, times[0], times[1])
+	late := times[0].String()
+	if times[1] > 0 {
+		late += fmt.Sprint(" to ", times[0]+times[1])
+	}
+	return fmt.Sprintf("messages from %v to %v are %s late", from, to, late), c.Delay(from, to, times[0], times[1])
 }
 
 func lose(c cluster.Cluster, from, to cluster.Node, args []string) (string, error) {

@@ -124,5 +124,10 @@ func (*Cluster) NodeStatus() *cluster.Status { return nil }
 // Peek implements [engine.Engine].
 func (*Cluster) Peek(int32, string, int32) *log.Partition { return nil }
 
+// PeekStopped implements [engine.Engine].
+func (*Cluster) PeekStopped(context.Context, int32, string, int32, func(*log.Partition)) error {
+	return cluster.ErrUnsupported
+}
+
 // DiskError implements [engine.Engine].
 func (*Cluster) DiskError() error { return nil }

@@ -3,11 +3,13 @@ package mini
 import (
 	"cmp"
 	"context"
+	"fmt"
 
 	"github.com/minikafka/minikafka/election"
 	"github.com/minikafka/minikafka/internal/audit/auditor"
 	"github.com/minikafka/minikafka/internal/base/notify"
 	"github.com/minikafka/minikafka/internal/engine"
+	"github.com/minikafka/minikafka/internal/storage/datadir"
 	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/server/audit"
 	"github.com/minikafka/minikafka/server/cluster"
@@ -82,6 +84,28 @@ func (c *Cluster) Peek(broker int32, topic string, partition int32) *log.Partiti
 		return nil
 	}
 	return r.Log()
+}
+
+// PeekStopped implements [engine.Engine].
+func (c *Cluster) PeekStopped(ctx context.Context, broker int32, topic string, partition int32, look func(*log.Partition)) error {
+	n, err := c.needBroker(broker)
+	if err != nil {
+		return err
+	}
+	id, err := c.partitionID(topic, partition)
+	if err != nil {
+		return err
+	}
+	return n.inTurnUnlessClosed(ctx, func() error {
+		if n.running() != nil {
+			return fmt.Errorf("%w: %v is running", cluster.ErrArgument, n)
+		}
+		path, err := c.files.path(datadir.BrokerFile(broker))
+		if err != nil {
+			return err
+		}
+		return log.ViewPartition(path, id, look)
+	})
 }
 
 // Stall implements [engine.Engine].

@@ -1,11 +1,15 @@
 // The findings and the timeline.
 
 import { api } from './api.js'
-import { badge, button, card, h, note } from './dom.js'
-import { acksOf, count, dateTime, nameOf, toTheSecond, zone } from './format.js'
+import { badge, button, card, explain, h, note } from './dom.js'
+import { acksOf, count, dateTime, nameOf, preview, toTheSecond, zone } from './format.js'
 import { allDown, go, loops, state } from './state.js'
 
-let lastMs = 0, troubleMs = 0
+/** When the last audit has begun and ended, and when the page has last heard of trouble. */
+let beganMs = 0, lastMs = 0, troubleMs = 0
+
+/** An audit reads logs, and would use up a failing read that is meant for a client. */
+const failingReader = () => state.nodes.brokers.find(b => b.state === 'running' && b.disk?.fail_read)
 
 /** Audits soon after trouble, and then ever more rarely, until audits take about 1 % of the time. @param {AbortSignal} signal */
 export async function loadAudit(signal) {
@@ -14,41 +18,62 @@ export async function loadAudit(signal) {
   state.eventful = false
   const soonMs = Math.min(5 * tookMs, 10000), rarelyMs = Math.min(2000 + 100 * tookMs, 60000)
   const restMs = Math.min(rarelyMs, Math.max(soonMs, 2 * (lastMs - troubleMs)))
-  // An audit reads logs, and would use up a failing read that is meant for a client.
-  const readFails = state.nodes.brokers.some(b => b.state === 'running' && b.disk?.fail_read)
-  if (performance.now() >= lastMs + restMs && !readFails) await audit(signal)
+  if (performance.now() >= lastMs + restMs && !failingReader()) await audit(signal)
   return 500
 }
 
 /** @param {AbortSignal} [signal] */
 export async function audit(signal) {
-  if (!allDown(state.nodes)) state.audit = await api('audit', {}, signal)
+  if (allDown(state.nodes)) return
+  const began = performance.now()
+  state.audit = await api('audit', {}, signal)
+  beganMs = began
   lastMs = performance.now()
-  return state.audit?.report.findings ?? []
+}
+
+/** Says why the last audit may no longer be true, if there is a reason. */
+export function doubt() {
+  if (loops.status.isStale) return 'The audit is paused, because the cluster does not respond.'
+  if (allDown(state.nodes)) return 'The audit is paused until a node is back.'
+  const reader = failingReader()
+  if (reader) return `The audit is paused, because it could use up the failing read of broker ${reader.id}. "Audit now" takes that risk.`
+  if (loops.audit.error) return `The audit has failed: ${explain(loops.audit.error)}`
+  if (loops.audit.isLate) return 'The audit is taking long. It waits for elections, which need a controller, and for accidents.'
+  return state.eventful || troubleMs > beganMs ? 'The cluster has changed, and the next audit is due.' : ''
+}
+
+/** What the audit says beside its findings. Only a current and complete one is green. @param {Audit} audit */
+function verdict({ findings, limits, to }) {
+  const reason = doubt()
+  if (reason) return h('p.finding.warn', {}, `${reason} The last one, at ${toTheSecond(to)}, found ${findings.length === 0 ? 'nothing.' : 'this:'}`)
+  if (!findings.every(isHarmless)) return null
+  if (limits?.length) return h('p.finding.warn', {}, findings.length === 0 ? 'No findings, but not everything was judged.' : 'Not everything was judged.')
+  return h('p.finding.good', {}, 'Nothing lost, duplicated or reordered.')
 }
 
 export function auditCard() {
   const again = button('Audit now', () => audit().then(() => loops.audit.restart()))
-  if (!state.audit) return card('Audit', again, note('Auditing…'))
-  const { report, more, redelivered } = state.audit, findings = report.findings ?? []
-  const clean = report.limits ? h('p.finding.warn', {}, findings.length === 0 ? 'No findings, but not everything was judged.' : 'Not everything was judged.') : h('p.finding.good', {}, 'Nothing lost, duplicated or reordered.')
+  if (!state.audit) return card('Audit', again, note(doubt() || 'Auditing…'))
+  const { findings, more, redelivered, limits, acknowledged, to } = state.audit
   return card('Audit', again,
-    h('div.findings', { 'aria-live': 'polite' }, findings.every(isHarmless) && clean, findings.map(finding)),
+    h('div.findings', { 'aria-live': 'polite' }, h('div', {}, verdict(state.audit)), findings.map(finding)),
     redelivered > 0 && note(`${count(redelivered, 'record')} ${redelivered === 1 ? 'was' : 'were'} delivered again, which is normal when consumers restart.`),
     more > 0 && note(`${count(more, 'more finding')}: see minikafka audit --html.`),
-    report.limits?.map(limit => note(limit)),
-    note(`${count(report.acknowledged, 'record')} acknowledged by ${toTheSecond(report.to)}`))
+    limits?.map(limit => note(limit)),
+    note(`${count(acknowledged, 'record')} acknowledged by ${toTheSecond(to)}`))
 }
 
 /** @param {Finding} f */
-const isHarmless = f => f.kind === 'unavailable'
+export const isHarmless = f => f.kind === 'unavailable'
 
 /** @param {Finding} f */
 function finding(f) {
   const open = () => go({ tab: 'Cluster', topic: f.topic, partition: Math.max(0, f.partition) })
   return h(`article.finding.${isHarmless(f) ? 'warn' : 'bad'}`, {},
     h('h3', {}, `${count(f.count, 'record')} ${f.kind} `, f.topic && button(nameOf(f), open, { class: 'link' })),
-    f.records?.map(r => h('div.cell', { title: r.value }, h('span', {}, r.key && `${r.key} = `, r.value), r.offset >= 0 && h('small', {}, `offset ${r.offset}`))),
+    f.records?.map(r => h('div.cell', { title: preview(r.Value) },
+      h('span', {}, r.Key && `${preview(r.Key)} = `, r.Value === null ? h('i', {}, 'tombstone') : preview(r.Value)),
+      r.Offset >= 0 && h('small', {}, `offset ${r.Offset}`))),
     h('p', {}, f.cause),
     f.producer && h('p', {}, badge(f.producer.client_id), ' ', badge(`acks=${acksOf(f.producer)}`)),
     f.group && h('p', {}, badge(`group ${f.group}`)),

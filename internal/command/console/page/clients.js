@@ -4,8 +4,8 @@ import { api } from './api.js'
 import { tidy } from './clicks.js'
 import { ask, badge, button, card, field, h, note, patch, select, table } from './dom.js'
 import { acksOf, count, nameOf, number, zone } from './format.js'
-import { filterField, filterOf, list, redraw } from './lists.js'
-import { loops, state } from './state.js'
+import { filterField, filterOf, list } from './lists.js'
+import { loops, redraw, state } from './state.js'
 
 const maxRows = 100
 
@@ -14,8 +14,10 @@ let listed = { groups: [], total: 0 }
 /** Whether the coordinators have responded since the tab was opened. */
 let isListed = false
 let chosenGroup = ''
-/** @type {Answers['producers']} */
-let sending = { producers: [], settings: null, total: 0 }
+/** The filter of the last list. */
+let listedFor = ''
+/** @type {Answers['producers'] | undefined} */
+let sending
 
 /** A longer list is refreshed more rarely. @param {number} total */
 const restMs = total => 1000 + total / 4 + 3 * [...state.topics.values()].flat().length
@@ -32,7 +34,12 @@ export const groupsTab = {
   reset: () => { isListed = false },
   /** @param {AbortSignal} signal */
   async load(signal) {
-    listed = await api('groups', { filter: filterOf('group') }, signal)
+    const filter = filterOf('group')
+    listed = await api('groups', { filter }, signal)
+    // Only the user changes the choice, with a click or with a filter.
+    const isFilteredOut = filter !== listedFor && !listed.groups.some(group => group.id === chosenGroup)
+    if (!chosenGroup || isFilteredOut) chosenGroup = listed.groups.at(0)?.id ?? chosenGroup
+    listedFor = filter
     isListed = true
     return restMs(listed.total)
   },
@@ -52,7 +59,7 @@ function positions(group) {
   return topicsOf(group).flatMap(topic => state.topics.get(topic) ?? []).map(p => {
     const records = commits && p.high_watermark >= 0 ? p.high_watermark - p.log_start : -1
     const { offset, high_watermark: end, lag } = committed.get(nameOf(p)) ?? { offset: -1, high_watermark: p.high_watermark, lag: records }
-    return { name: nameOf(p), offset, end, lag }
+    return { name: nameOf(p), offset, end, lag: p.high_watermark < 0 ? lag : Math.min(lag, end - p.log_start) } // Deleted records are no lag.
   }).sort((a, b) => b.lag - a.lag)
 }
 
@@ -70,10 +77,10 @@ function lagBadges(group) {
 /** @param {Group} group */
 const stateBadge = group => badge(group.state || 'no coordinator', group.state === 'Stable' ? 'good' : '')
 
-/** Lists the groups, and shows the chosen one, or else the first. */
+/** Lists the groups, and shows the chosen one. */
 function groupCards() {
   const shown = listed.groups
-  const chosen = shown.find(group => group.id === chosenGroup) ?? shown.at(0)
+  const chosen = shown.find(group => group.id === chosenGroup)
   const choose = (/** @type {Group} */ group) => {
     chosenGroup = group.id
     redraw()
@@ -82,7 +89,7 @@ function groupCards() {
     card('Groups', filterField('group', 'a group or its topic', reload), list('group', listed.total, ['Group', 'State', 'Members', 'Lag'], shown.map(group => [
       button(group.id, () => choose(group), { class: 'link', 'aria-current': group === chosen }), stateBadge(group), group.members.length, lagBadges(group),
     ])), Boolean(loops.tab.error) && note('This list may be out of date, because the last request for it has failed.')),
-    chosen && groupCard(chosen),
+    chosen ? groupCard(chosen) : card(chosenGroup, null, note('This group has been deleted, or the list leaves it out. Choose a group, or change the filter.')),
   ]
 }
 
@@ -117,7 +124,7 @@ function resetOffsets(group) {
   /** @type {Record<string, () => Child>} */
   const inputs = {
     offset: () => field('Offset', h('input', { name: 'at', type: 'number', min: 0, step: 1, required: true })),
-    time: () => field('Time', h('input', { name: 'at', type: 'datetime-local', step: 1, required: true }), zone),
+    time: () => field('Time', h('input', { name: 'at', type: 'datetime-local', step: 0.001, required: true }), zone),
   }
   ask(`Reset the offsets of ${group.id}`, 'Reset', [
     field('Topics', h('input', { name: 'topics', required: true, value: topics.join(' ') || state.topic }), 'topics, or partitions such as orders/1; separate several with spaces'),
@@ -125,17 +132,17 @@ function resetOffsets(group) {
     where,
   ], ({ topics, To, at }) => tidy({
     verb: 'groups reset', args: [group.id, ...topics.split(/[\s,]+/).filter(Boolean)], flags: { to: To === 'time' ? new Date(at).toJSON() : at ?? To },
-  }))
+  }, `The offsets of ${group.id} are reset.`))
 }
 
 export const producersTab = {
-  draw: () => sending.total === 0 ? card('Producers', null, note('No producer has sent anything yet.'))
+  draw: () => !sending?.total ? card('Producers', null, note(sending ? 'No producer has sent anything yet.' : 'Loading…'))
     : card('Producers', filterField('producer', 'a part of the client id', reload), list('producer', sending.total,
       ['Client', 'acks', 'Idempotent', 'Records', 'Batches', 'Records per batch', 'Bytes per batch', 'Refused', 'Compression'],
       sending.producers.map(producerRow))),
   /** @param {AbortSignal} signal */
   async load(signal) {
-    const before = sending.total
+    const before = sending?.total ?? 0
     sending = await api('producers', { filter: filterOf('producer') }, signal)
     state.eventful ||= sending.total > before
     return restMs(sending.total)
@@ -145,7 +152,7 @@ export const producersTab = {
 /** The audit knows the acks. @param {Batches} p */
 function producerRow(p) {
   const idempotent = p.producer_id >= 0
-  const settings = sending.settings?.map(t => t.producer).filter(s => s.client_id === p.client_id && s.idempotent === idempotent)
+  const settings = sending?.settings?.map(t => t.producer).filter(s => s.client_id === p.client_id && s.idempotent === idempotent)
   return [
     p.client_id, [...new Set(settings?.map(acksOf))].map(acks => badge(acks, acks === 'all' ? 'good' : 'warn')), idempotent ? 'yes' : 'no',
     ...[p.records, p.batches, p.records / p.batches, p.bytes / p.batches, p.refused].map(number), Object.keys(p.codecs).join(', '),

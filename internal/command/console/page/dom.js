@@ -38,19 +38,31 @@ export function patch(parent, content) {
 
 /** @param {HTMLElement} old @param {HTMLElement} fresh */
 function update(old, fresh) {
-  const chosen = fresh.getAttribute('value') !== old.getAttribute('value') || old.childElementCount !== fresh.childElementCount
-  for (const name of old.getAttributeNames()) if (!fresh.hasAttribute(name) && name !== 'open') old.removeAttribute(name)
+  const kept = ['open', old.hasAttribute('aria-busy') && old.textContent === fresh.textContent && 'aria-busy']
+  for (const name of old.getAttributeNames()) if (!fresh.hasAttribute(name) && !kept.includes(name)) old.removeAttribute(name)
   for (const { name, value } of fresh.attributes) if (old.getAttribute(name) !== value) old.setAttribute(name, value)
   for (const name of handlers) if (old[name] !== fresh[name]) Object.assign(old, { [name]: fresh[name] })
   patch(old, [...fresh.childNodes])
-  if (chosen && old instanceof HTMLSelectElement) old.value = fresh.getAttribute('value') ?? ''
+  const chosen = fresh.getAttribute('value') ?? ''
+  if (old instanceof HTMLSelectElement && old.value !== chosen) old.value = chosen
 }
 
 /** @param {string} id */
 export const byId = id => /** @type {HTMLElement} */ (document.getElementById(id))
 
 /** @param {Child} text @param {() => unknown} action @param {Attributes} [attributes] */
-export const button = (text, action, attributes) => h('button', { type: 'button', onclick: () => attempt(action), ...attributes }, text)
+export const button = (text, action, attributes) => h('button', { type: 'button', onclick: event => attempt(event, action), ...attributes }, text)
+
+/** A button that turns a page, and so may be clicked in quick succession. @param {string} text @param {boolean} isPossible @param {() => unknown} action */
+export const pager = (text, isPossible, action) => button(text, action, { class: 'pager', 'aria-disabled': !isPossible })
+
+// The first click of a double click can put another button under the pointer. A held key can do the same to the focus.
+addEventListener('click', event => {
+  if (event.detail < 2 || !(event.target instanceof Element) || !event.target.closest('button:not(.pager)')) return
+  event.preventDefault()
+  event.stopPropagation()
+}, { capture: true })
+addEventListener('keydown', event => event.repeat && event.key === 'Enter' && !(event.target instanceof HTMLTextAreaElement) && event.preventDefault())
 
 /** @param {Child} title @param {Child} tools @param {Child[]} content */
 export const card = (title, tools, ...content) => h('section.card', {}, h('div.title', {}, h('h2', {}, title), tools), content)
@@ -82,43 +94,49 @@ export const form = (id, submit, ...content) => h('form', {
   id,
   onsubmit: event => {
     event.preventDefault()
-    attempt(() => submit(valuesOf(event.target)))
+    attempt(event, () => submit(valuesOf(event.target)))
   },
 }, content)
 
 /** @param {string} title @param {Child[]} content */
 export function dialog(title, ...content) {
-  const close = () => element.close()
   const element = /** @type {HTMLDialogElement} */ (h('dialog', { 'aria-label': title, onclose: () => element.remove() },
-    h('h2', {}, title), content, button('Close', close, { class: 'close' })))
+    h('h2', {}, title), content, button('Close', () => element.close(), { class: 'close' })))
   document.body.append(element)
   element.showModal()
-  return close
+  return element
 }
 
 /** Opens a form, which stays open if submit fails. @param {string} title @param {string} action @param {Child} fields @param {(values: Strings) => unknown} submit */
 export function ask(title, action, fields, submit) {
   const problem = h('p.problem', { role: 'alert' })
-  const close = dialog(title, form('question', async values => {
+  const element = dialog(title, form('question', async values => {
+    patch(problem, [])
     try {
       await submit(values)
-      close()
+      element.close()
     } catch (error) {
       if (!problem.isConnected) throw error
       patch(problem, explain(error))
     }
-  }, h('div.fields', {}, fields), problem, h('button.primary', {}, action)))
+  }, h('div.fields', {}, fields), problem, h('button.primary', {}, action),
+  h('span.note.while-busy', {}, 'Waiting for the cluster. This goes on if you close the dialog.')))
 }
 
 /** @param {unknown} error */
 export const explain = error => error instanceof Error ? error.message : String(error)
 
-/** @param {() => unknown} action */
-async function attempt(action) {
+/** Runs the action of a button or a form. Until it ends, the control is busy, and ignores further events. @param {Event} event @param {() => unknown} action */
+async function attempt(event, action) {
+  const control = /** @type {Element} */ (event.currentTarget)
+  if (control.ariaBusy || control.ariaDisabled) return
+  control.ariaBusy = 'true'
   try {
     await action()
   } catch (error) {
     toast(explain(error), 'bad')
+  } finally {
+    control.ariaBusy = null
   }
 }
 

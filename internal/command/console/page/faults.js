@@ -3,7 +3,7 @@
 import { click } from './clicks.js'
 import { ask, badge, button, byId, card, field, form, h, note, valuesOf } from './dom.js'
 import { nameOf } from './format.js'
-import { about, state } from './state.js'
+import { about, chosen, state } from './state.js'
 
 /** @param {string} kind */
 const verbsOf = kind => about.verbs.filter(v => v.kind === kind)
@@ -16,7 +16,7 @@ const respell = arg => arg.trim().replace(/^(.+)[-:](\d+)$/, (all, topic, n) => 
 
 export function accidentsCard() {
   const verbs = verbsOf('accident')
-  if (verbs.length === 0 || !state.topic) return null
+  if (verbs.length === 0 || !chosen()) return null
   const arm = (/** @type {Verb} */ verb) => {
     const values = valuesOf(byId('moment'))
     return click({ verb: verb.name, args: [respell(values.target) || nameOf(state)], flags: flagsOf(verb, values) })
@@ -29,11 +29,18 @@ export function accidentsCard() {
       flagFields(verbs[0])))))
 }
 
+/** Warns that an armed accident ignores the other partitions of its topic. @param {Accident} a */
+export function onlyAt(a) {
+  const hasOthers = a.partition >= 0 && (state.topics.get(a.topic ?? '')?.length ?? 0) > 1
+  return a.state === 'armed' && hasOthers &&
+    h('b.note', {}, `The armed accident waits for a record in ${nameOf(a)}, but a key can send a record elsewhere. For any partition, choose the target ${a.topic}.`)
+}
+
 /** Shows an accident that is not over, or is the last one. @param {Accident} a @param {number} i @param {Accident[]} all */
 function accident(a, i, all) {
   const open = a.state === 'armed' || a.state === 'under-way'
   return (open || i === all.length - 1) && h('li', {}, badge(a.state, open ? 'warn' : a.error ? 'bad' : 'good'),
-    h('span', {}, a.error ?? a.story), open && button('end', () => click({ verb: 'accident end', args: [`${a.id}`] })))
+    h('span', {}, a.error ?? a.story, ' ', onlyAt(a)), open && button('end', () => click({ verb: 'accident end', args: [`${a.id}`] })))
 }
 
 export function faultsCard() {

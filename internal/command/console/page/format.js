@@ -100,7 +100,7 @@ export function dateTime(time) {
   return isNaN(+local) ? String(time) : local.toJSON().replace('T', ' ').replace('Z', '')
 }
 
-/** Writes a time without its milliseconds. @param {string} time */
+/** Writes a time without its milliseconds. @param {string | number} time */
 export const toTheSecond = time => dateTime(time).replace(/\.\d+$/, '')
 
 /** @param {{topic?: string, partition: number}} p */
@@ -112,9 +112,15 @@ export const acksOf = producer => producer.acks < 0 ? 'all' : String(producer.ac
 /** Splits name=value. @param {string} text */
 export function pair(text) {
   const at = text.indexOf('=')
-  if (at < 1) throw new Error(`"${text}": write name=value`)
   return [text.slice(0, at), text.slice(at + 1)]
 }
 
-/** @param {string} text */
-export const lines = text => text.split(/\r?\n/).filter(line => line.trim())
+/** Returns the lines of a field that has name=value in each. @param {string} label @param {string} text */
+export function settings(label, text) {
+  const lines = text.split(/\r?\n/).filter(line => line.trim()), wrong = lines.find(line => line.indexOf('=') < 1)
+  if (wrong) throw new Error(`${label}: write name=value instead of "${wrong}".`)
+  return lines
+}
+
+/** Shortens a text to one line of a message. @param {string} text */
+export const brief = text => text.split('\n')[0].replace(/^(.{160}).+/u, '$1…')

@@ -82,6 +82,7 @@ const calls = {
   disk: s => onNodes(`Disk(minikafka.Disk{${s.args.slice(1).map(pair).map(structField).join(', ')}})`)(s),
   isolate: s => onCluster('Split', ...nodesOf(s)),
   restart,
+  status: () => onCluster('Status'),
   split,
   hold: s => `holds[${quote(s.args[0])}] = append(holds[${quote(s.args[0])}], c.HoldReplication(${where(s)}))`,
   release: s => [`for _, release := range holds[${quote(s.args[0])}] {`, '\trelease()', '}'],
@@ -90,6 +91,7 @@ const calls = {
   chaos: ({ args: [time, seed = '1'] }) => duration(time) === '0' ? 'waitForChaos()'
     : `waitForChaos = c.Chaos(${BigInt(seed)}, minikafka.ChaosOptions{For: ${duration(time).replace('*', ' * ')}})`,
   'fault add': s => `faults = append(faults, c.Fault(minikafka.Fault{${Object.entries(s.flags ?? {}).map(structField).join(', ')}}))`,
+  'fault list': onHandles('faults', 'Hits()'),
   'fault remove': onHandles('faults', 'Remove()'),
   'accident end': onHandles('accidents', 'End()'),
   'accident wait': onHandles('accidents', 'Wait()'),
@@ -154,15 +156,24 @@ const variables = {
   waitForChaos: ['waitForChaos := func() {}', 'defer func() { waitForChaos() }()'],
 }
 
-/** @param {Replay} replay @param {Timers} timers */
-export function goTest({ brokers, controllers, steps }, { kafka, configs = {}, version }) {
+/** RequireNoLoss checks only for lost and duplicated records. @param {string[]} kinds */
+function checkOf(kinds) {
+  const others = kinds.filter(kind => !['lost', 'duplicated'].includes(kind))
+  return others.length === 0 ? [] : [`if report := c.Audit(); report.Count(${others.map(quote).join(', ')}) > 0 {`, '\tt.Error(report)', '}']
+}
+
+/** @param {Replay} replay @param {Setup} setup */
+export function goTest({ brokers, controllers, steps, kinds }, setup) {
+  /** @type {(call: string, configs?: Strings) => string[]} */
+  const set = (call, configs = {}) => Object.entries(configs).map(config => `${call}${config.map(quote).join(', ')})`)
   const options = [
-    `BrokerIDs(${brokers.join(', ')})`, controllers > 1 && `Controllers(${controllers})`, kafka && 'KafkaTimings()',
-    version && `KafkaVersion(${quote(version)})`,
-    ...Object.entries(configs).map(config => `Config(${config.map(quote).join(', ')})`), 'RequireNoLoss()',
+    `BrokerIDs(${brokers.join(', ')})`, controllers > 1 && `Controllers(${controllers})`, setup.kafka_timings && 'KafkaTimings()',
+    setup.version && `KafkaVersion(${quote(setup.version)})`,
+    ...set('Config(', setup.configs), ...brokers.flatMap(id => set(`BrokerConfig(${id}, `, setup.broker_configs[id])),
+    ...set('ControllerConfig(', setup.controller_configs), 'RequireNoLoss()',
   ].filter(Boolean)
-  const body = steps.flatMap(statements)
-  const code = body.join('\n').replace(/"(?:[^"\\]|\\.)*"/g, '')
+  const body = [...steps.flatMap(statements), ...checkOf(kinds)]
+  const code = body.join('\n').replace(/"(?:[^"\\]|\\.)*"|\/\/.*/g, '')
   const declarations = Object.entries(variables).flatMap(([name, lines]) => code.includes(name) ? lines : [])
   return `package replay_test
 
@@ -172,7 +183,7 @@ import (
 \t"github.com/minikafka/minikafka"
 )
 
-// TestReplay fails if records are lost or duplicated.
+// TestReplay fails if records are ${kinds.join(' or ') || 'lost'}.
 func TestReplay(t *testing.T) {
 \tc := minikafka.Start(t, minikafka.${options.join(', minikafka.')})
 \t${[...declarations, ...body, ...code.includes('c.') ? [] : ['c.WaitHealthy()']].join('\n\t')}

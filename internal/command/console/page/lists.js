@@ -2,12 +2,10 @@
 
 import { field, h, note, table } from './dom.js'
 import { count, number } from './format.js'
+import { redraw } from './state.js'
 
 /** The filter of each list, by what it lists. @type {Strings} */
 const filters = {}
-
-/** Draws the page again, without asking the server. */
-export const redraw = () => dispatchEvent(new Event('redraw'))
 
 /** @param {string} noun */
 export const filterOf = noun => filters[noun] ?? ''

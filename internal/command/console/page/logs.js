@@ -4,13 +4,23 @@ import { badge, button, card, h, note } from './dom.js'
 import { nameOf, number, preview, toTheSecond } from './format.js'
 import { writeRecord } from './records.js'
 import { state } from './state.js'
+import { troubles } from './topics.js'
 
-const maxRows = 9 // A broker that is down may have had far more than the others.
+const maxRows = 8
+
+/** @param {number} broker */
+const logOf = broker => state.logs.get(broker)?.log
+
+/** The end of the longest log that is known. @param {Partition} p */
+const endOf = p => Math.max(0, ...p.replicas.map(id => logOf(id)?.log_end ?? 0))
+
+/** @param {Partition} p @param {number} broker */
+const isDown = (p, broker) => p.logs.some(l => l.broker === broker && l.log_end < 0)
 
 export function logsCard() {
-  const p = state.picture?.partition, from = state.picture?.from ?? 0
+  const p = state.picture?.partition
   if (!p) return card(nameOf(state), null, note('Loading…'))
-  const end = Math.min(from + maxRows, Math.max(from, ...p.replicas.map(id => state.logs.get(id)?.log.log_end ?? 0)))
+  const end = endOf(p), from = Math.max(0, end - maxRows)
   const rows = []
   for (let offset = from; offset < end; offset++) {
     rows.push(h('tr', {}, h('th', { scope: 'row' }, offset), p.replicas.map(id => h('td', {}, cell(p, id, offset)))))
@@ -27,40 +37,41 @@ export function logsCard() {
     h('thead', {}, h('tr', {}, h('th', {}, 'offset'), p.logs.map(log => heading(p, log)))),
     h('tbody', {}, rows),
     h('tfoot', {}, h('tr', {}, h('td'), p.replicas.map(id => h('td', {}, truncation(id)))))),
-  end === 0 && note('No records yet. Start your producer, or write a record.')))
+  end === 0 && p.replicas.every(logOf) && note('No records yet. Start your producer, or write a record.')), troubles())
 }
 
 /** @param {Partition} p @param {Replica} log */
 function heading(p, log) {
-  const behind = Math.max(...p.logs.map(l => l.log_end)) - log.log_end
-  const role = log.log_end < 0 ? badge('down', 'bad')
+  const known = logOf(log.broker), behind = known ? endOf(p) - known.log_end : 0
+  const isRunning = state.nodes.brokers.some(b => b.id === log.broker && b.state === 'running')
+  const role = log.log_end < 0 ? badge(isRunning ? 'no response' : 'down', 'bad')
     : log.broker === p.leader ? badge('leader', 'accent')
       : log.leading ? badge('old leader', 'bad')
         : p.isr?.includes(log.broker) ? badge('in sync', 'good') : badge('out of sync', 'warn')
-  return h('th', { scope: 'col' }, h('b', {}, `broker ${log.broker} `), role, log.log_end >= 0 && behind > 0 && ` ${number(behind)}\u00a0behind`)
+  return h('th', { scope: 'col' }, h('b', {}, `broker ${log.broker} `), role, behind > 0 && ` ${number(behind)}\u00a0behind`, !known && ' log\u00a0unknown')
 }
 
-/** What a broker has at an offset. Without cells, only its offsets are known. @param {number} broker @param {number} offset @returns {Partial<Cell> | undefined} */
-function copyOn(broker, offset) {
-  const { log, cells } = state.logs.get(broker) ?? {}
-  if (!log || offset < log.log_start || offset >= log.log_end) return undefined
-  const { log_start: start = 0, logs = [] } = state.picture?.partition ?? {}
-  const isDown = logs.some(l => l.broker === broker && l.log_end < 0)
-  if (isDown && offset < start) return undefined // It was deleted while the broker was down.
+/** What a log has at an offset. Without cells, only its offsets are known. @param {KnownLog} log @param {number} offset @returns {Partial<Cell> | undefined} */
+function copyIn({ log_start: start, log_end: end, cells }, offset) {
+  if (offset < start || offset >= end) return undefined
   return cells ? cells.find(c => c.offset === offset) : {}
+}
+
+/** Whether a broker is known never to have had a record. @param {number} broker @param {number} offset @param {number} [epoch] */
+function lacks(broker, offset, epoch) {
+  const log = logOf(broker)
+  if (!log) return false
+  const otherEpoch = copyIn(log, offset)?.epoch
+  return log.log_end <= offset || (epoch !== undefined && otherEpoch !== undefined && otherEpoch !== epoch)
 }
 
 /** @param {Partition} p @param {number} broker @param {number} offset */
 function cell(p, broker, offset) {
-  const copy = copyOn(broker, offset)
-  if (!copy) return h('div.cell.absent')
-  const alone = p.replicas.length > 1 && p.replicas.every(id => {
-    const other = copyOn(id, offset)
-    if (id === broker) return true
-    if (!other) return (state.logs.get(id)?.log.log_end ?? p.high_watermark) <= offset
-    return other.epoch !== undefined && copy.epoch !== undefined && other.epoch !== copy.epoch
-  })
-  const down = p.logs.some(l => l.broker === broker && l.log_end < 0)
+  const log = logOf(broker), down = isDown(p, broker)
+  if (!log) return h('div.cell.unknown', {}, h('i', {}, 'unknown'))
+  const copy = copyIn(log, offset), wasDeletedMeanwhile = down && offset < p.log_start
+  if (!copy || wasDeletedMeanwhile) return h('div.cell.absent')
+  const alone = p.replicas.length > 1 && p.replicas.every(id => id === broker || lacks(id, offset, copy.epoch))
   return h(`div.cell.${alone ? 'alone' : ''}.${down ? 'down' : ''}`, {},
     h('span', {}, copy.marker ? h('i', {}, 'transaction marker') : copy.value === undefined ? h('i', {}, 'record') : preview(copy.value)),
     h('small', {}, alone ? 'only here' : copy.epoch !== undefined && `epoch ${copy.epoch}`))

@@ -5,15 +5,16 @@ import { groupsTab, producersTab } from './clients.js'
 import { copyAsTest } from './copy.js'
 import { button, byId, explain, h, note, patch, select } from './dom.js'
 import { accidentsCard, faultsCard } from './faults.js'
+import { toTheSecond } from './format.js'
 import { logsCard } from './logs.js'
 import { nodesCard } from './nodes.js'
 import { recordsTab } from './records.js'
 import { allDown, go, loadPicture, loadStatus, loops, state } from './state.js'
-import { topicsTab, welcomeCard } from './topics.js'
+import { absenceCard, topicsTab } from './topics.js'
 
 /** @type {Record<string, {draw(): Child, load?(signal: AbortSignal): Promise<number>, reset?(): void}>} */
 const tabs = {
-  Cluster: { draw: () => [nodesCard(), state.topic ? logsCard() : welcomeCard(), accidentsCard(), faultsCard()] },
+  Cluster: { draw: () => [nodesCard(), absenceCard() ?? logsCard(), accidentsCard(), faultsCard()] },
   Records: recordsTab,
   Topics: topicsTab,
   Groups: groupsTab,
@@ -26,8 +27,8 @@ function header() {
     h('h1', {}, h('img', { src: 'icon.svg', alt: '' }), 'minikafka'),
     h('nav', {}, Object.keys(tabs).map(tab => button(tab, () => go({ tab }), { 'aria-current': tab === state.tab && 'page' }))),
     h('div.place', {}, state.topic && [
-      select('Topic', [...state.topics.keys()], state.topic, topic => go({ topic, partition: 0 })),
-      select('Partition', partitions, state.partition, partition => go({ partition: +partition })),
+      select('Topic', [...new Set([...state.topics.keys(), state.topic])], state.topic, topic => go({ topic, partition: 0 })),
+      select('Partition', [...new Set([...partitions, state.partition])], state.partition, partition => go({ partition: +partition })),
     ]),
     button('Copy as test', copyAsTest, { class: 'primary' }),
   ]
@@ -37,7 +38,8 @@ function drawMain() {
   if (loops.status.error) return patch(byId('main'), note('Topics and records appear when the cluster responds.'))
   if (allDown(state.nodes)) return patch(byId('main'), h('div', { id: 'Cluster' }, nodesCard(), note('All nodes are down, or no broker responds. Topics and records appear when a broker is back.')))
   const problem = loops.tab.error ? h('p.problem', {}, explain(loops.tab.error)) : null
-  patch(byId('main'), h('div', { id: state.tab }, tabs[state.tab].draw(), problem))
+  const late = loops.tab.isLate && h('p.problem', {}, 'This tab may be out of date: it is waiting for a response of the cluster.')
+  patch(byId('main'), h('div', { id: state.tab }, tabs[state.tab].draw(), problem ?? late))
 }
 
 function drawAside() {
@@ -45,7 +47,11 @@ function drawAside() {
 }
 
 function draw() {
-  byId('offline').hidden = !loops.status.error
+  byId('offline').hidden = !loops.status.isStale
+  patch(byId('offline'), loops.status.isStale && [
+    `The cluster does not respond. The page shows it as it was at ${toTheSecond(loops.status.answeredMs)}.`,
+    Boolean(loops.status.error) && ' If you have started it again and it has printed another URL, open that.',
+  ])
   byId('disk').hidden = !state.diskError || Boolean(loops.status.error)
   patch(byId('disk'), state.diskError && `${state.diskError}.`)
   patch(byId('header'), header())
@@ -63,6 +69,7 @@ function readAddress() {
   }
   state.tab = Object.hasOwn(tabs, tab) ? tab : 'Cluster'
   tabs[state.tab].reset?.()
+  loops.tab.error = undefined
   loops.tab.restart()
 }
 

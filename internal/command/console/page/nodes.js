@@ -42,13 +42,14 @@ function links(all) {
 function inForce() {
   const { cut = [], slow = [], faults = [], brokers } = state.nodes
   const partition = state.picture?.partition
-  /** @type {(kind: string, text: string, verb: string, ...args: string[]) => Child} */
-  const item = (kind, text, verb, ...args) => h('li', {}, badge(kind, 'warn'), h('span', {}, text), button(verb, () => click({ verb, args })))
+  /** @type {(kind: string, text: string, label: string, verb: string, ...args: string[]) => Child} */
+  const item = (kind, text, label, verb, ...args) => h('li', {}, badge(kind, 'warn'), h('span', {}, text), button(label, () => click({ verb, args })))
   return [
-    cut.length > 0 && item('cut', cut.map(l => `${l.from} → ${l.to}`).join(', '), 'heal'),
-    slow.map(l => item('slow', `${l.from} → ${l.to}: ${number((l.delay_ns ?? 0) / 1e6)} ms, ${number(100 * (l.loss ?? 0))} % lost`, 'heal')),
-    brokers.map(b => b.disk && item('disk', `broker ${b.id}: ${Object.keys(b.disk).join(', ').replace(/_ns|_/g, ' ')}`, 'disk', `${b.id}`)),
-    faults.map(f => item('requests', f.fault, 'fault remove', `${f.id}`)),
-    partition?.held && item('held', `the followers of ${nameOf(partition)} do not copy`, 'release', nameOf(partition)),
+    state.picture?.chaos && item('chaos', 'random faults come and go', 'end the chaos', 'chaos', '0'),
+    cut.length > 0 && item('cut', cut.map(l => `${l.from} → ${l.to}`).join(', '), 'heal all links', 'heal'),
+    slow.map(l => item('slow', `${l.from} → ${l.to}: ${number((l.delay_ns ?? 0) / 1e6)} ms, ${number(100 * (l.loss ?? 0))} % lost`, 'heal all links', 'heal')),
+    brokers.map(b => b.disk && item('disk', `broker ${b.id}: ${Object.keys(b.disk).join(', ').replace(/_ns|_/g, ' ')}`, 'repair the disk', 'disk', `${b.id}`)),
+    faults.map(f => item('requests', f.fault, 'fault remove', 'fault remove', `${f.id}`)),
+    partition?.held && item('held', `the followers of ${nameOf(partition)} do not copy`, 'release', 'release', nameOf(partition)),
   ]
 }

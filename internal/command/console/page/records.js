@@ -2,33 +2,33 @@
 
 import { api } from './api.js'
 import { click } from './clicks.js'
-import { ask, button, card, field, form, h, note, select } from './dom.js'
-import { base64Of, lines, nameOf, pair, zone } from './format.js'
+import { ask, button, card, field, form, h, note, pager, select } from './dom.js'
+import { onlyAt } from './faults.js'
+import { base64Of, nameOf, pair, settings, zone } from './format.js'
 import { recheck, recheckInspected, recordTable } from './rows.js'
 import { endSearch, loadSearch, repeatSearch, searchForm, searching, searchResults } from './search.js'
-import { block, loops, state } from './state.js'
-import { welcomeCard } from './topics.js'
+import { block, chosen, loops, state } from './state.js'
+import { absenceCard, troubles } from './topics.js'
 
 const tailLimit = 'Older records are not shown. Records that arrived before this list was opened, or before a leader ' +
   'changed, count as older by their timestamps. To see all, read from an offset or a time, or search.'
-const laterPage = 'Records before this page are not shown, even new ones after a truncation. ' +
-  '"Show" goes back to the first page.'
+const laterPage = 'Records before this page are not shown, even new ones after a truncation.'
 const view = { from: 'live tail', start: '', scope: 'all partitions', paused: false }
-/** @type {Listing<Stored[]>} */
+/** @type {Listing<Stored[]> & {isLoaded?: boolean}} */
 let page
-/** The offsets at which the page begins, unless it is the first. @type {Record<number, number>} */
-let pageStart
+/** The offsets at which each page after the first begins, up to the one that is shown. @type {Record<number, number>[]} */
+let pageStarts
 
 /** @param {Partial<typeof view>} [change] */
 function reset(change) {
   Object.assign(view, { paused: false }, change)
   endSearch()
-  turnTo({})
+  turnTo([])
 }
 
-/** @param {Record<number, number>} start */
-function turnTo(start) {
-  pageStart = start
+/** @param {Record<number, number>[]} starts */
+function turnTo(starts) {
+  pageStarts = starts
   page = emptyPage()
   loops.tab.restart()
 }
@@ -36,7 +36,7 @@ function turnTo(start) {
 // The offsets at which a page or a search continues mean nothing in a new topic.
 addEventListener('recreated', () => {
   repeatSearch()
-  if (!isTail()) turnTo({})
+  if (!isTail()) turnTo([])
 })
 
 /** @returns {Listing<Stored[]>} */
@@ -57,7 +57,7 @@ function partitions() {
 async function load(signal) {
   const began = Date.now()
   await recheckInspected(signal)
-  if (!state.topic) return 1000
+  if (!chosen()) return 1000
   const restMs = await (searching() ? loadSearch(signal) : loadPage(signal))
   return restMs && Math.max(restMs, Math.min(2 * (Date.now() - began), 5000))
 }
@@ -72,7 +72,7 @@ async function loadPage(signal) {
   const query = {
     topic: state.topic,
     tail: isTail(),
-    from: Object.fromEntries(partitions().map(p => [p, pageStart[p] ?? first])),
+    from: Object.fromEntries(partitions().map(p => [p, pageStarts.at(-1)?.[p] ?? first])),
     time_ms: view.from === 'time' && Date.parse(view.start) || 0,
     cursor: page.cursor,
     shown: shown.map(r => r.Sum + (r.Transaction ?? '')),
@@ -81,7 +81,7 @@ async function loadPage(signal) {
     if (!signal.aborted) page = emptyPage()
     throw error
   })
-  page = { ...answer, records: answer.records.map(r => typeof r === 'number' ? shown[r] : r) }
+  page = { ...answer, isLoaded: true, records: answer.records.map(r => typeof r === 'number' ? shown[r] : r) }
   return isTail() && state.picture?.nodes ? 250 : 1000
 }
 
@@ -101,31 +101,39 @@ function title() {
 function omissions() {
   const read = partitions()
   const hasMorePartitions = read.length > 1 && read.length !== state.topics.get(state.topic)?.length
+  const unexplained = page.offline.filter(p => !state.topics.get(state.topic)?.[p]?.trouble)
   return [
     view.paused && note('The list is paused, so it does not show new records.'),
     page.more && note(isTail() ? tailLimit : 'More records follow on the next page.'),
-    Object.keys(pageStart).length > 0 && note(laterPage),
+    pageStarts.length > 0 && note(laterPage),
     hasMorePartitions && note('The topic has more partitions. Choose one of them at the top, or search all.'),
-    page.offline.length > 0 &&
-      h('p.problem', {}, `No leader answers for partition ${page.offline.join(', ')}, so its records are not shown.`),
+    unexplained.length > 0 && h('p.problem', {}, `No leader answers for partition ${unexplained.join(', ')}, so its records are not shown.`),
   ]
 }
 
+function emptyText() {
+  if (!page.isLoaded) return 'Loading…'
+  if (page.offline.length > 0 || state.topics.get(state.topic)?.some(p => p.unreadable)) return 'No readable records.'
+  return isTail() ? 'Waiting for records.' : 'No more records.'
+}
+
 function draw() {
-  if (!state.topic) return welcomeCard()
-  if (searching()) return card(`Records of ${state.topic}`, button('Write a record', writeRecord), searchForm(), searchResults())
+  if (!chosen()) return absenceCard()
+  if (searching()) return card(`Records of ${state.topic}`, button('Write a record', writeRecord), h('div', {}, troubles()), searchForm(), searchResults())
   const tail = isTail()
   return card(title(), button('Write a record', writeRecord),
+    h('div', {}, troubles()),
     searchForm(),
     form('reading', ({ start }) => reset({ start }),
       select('Read', ['all partitions', 'this partition'], view.scope, scope => reset({ scope })),
       select('From', ['live tail', 'offset', 'time'], view.from, from => reset({ from, start: '' })),
       tail ? button(view.paused ? 'Follow' : 'Pause', pause) : [
-        field(view.from === 'time' ? `Start (${zone})` : 'Start', h('input', { id: view.from, name: 'start', value: view.start, type: view.from === 'time' ? 'datetime-local' : 'number', min: 0, step: 1 })),
+        field(view.from === 'time' ? `Start (${zone})` : 'Start', h('input', { id: view.from, name: 'start', value: view.start, type: view.from === 'time' ? 'datetime-local' : 'number', min: 0, step: view.from === 'time' ? 0.001 : 1 })),
         h('button', {}, 'Show'),
-        button('Next page', () => turnTo(page.next ?? pageStart)),
+        pager('Previous page', pageStarts.length > 0, () => turnTo(pageStarts.slice(0, -1))),
+        pager('Next page', page.more, () => turnTo([...pageStarts, page.next ?? {}])),
       ]),
-    page.records.length === 0 ? note(tail ? 'Waiting for records.' : 'No more records.')
+    page.records.length === 0 ? note(emptyText())
       : recordTable(tail ? page.records.toReversed() : page.records),
     omissions())
 }
@@ -152,12 +160,13 @@ export function writeRecord() {
     field('Key', h('input', { name: 'key' })),
     h('div', {}, select('Placement', [byKey, `partition ${partition}`]), h('small', {}, `as Kafka's Java producer does; without a key, partition ${partition}`)),
     field('Headers', h('textarea', { name: 'headers' }), 'name=value, one in each line'),
+    h('div.wide', {}, state.picture?.accidents.filter(a => a.topic === topic).map(onlyAt)),
   ], async values => click({
     verb: 'produce', args: [nameOf({ topic, partition: await place(values) })], flags: { acks: values.acks },
     records: [{
       Key: base64Of(values.key) || null,
       Value: encodings[values.Format](values.value),
-      Headers: lines(values.headers).map(pair).map(([Key, value]) => ({ Key, Value: base64Of(value) })),
+      Headers: settings('Headers', values.headers).map(pair).map(([Key, value]) => ({ Key, Value: base64Of(value) })),
     }],
   }))
 }

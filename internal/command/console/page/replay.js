@@ -1,60 +1,113 @@
 // Turns clicks into the steps of a test. A test has no user who waits, and not the user's producer:
 // it waits for what the user has seen, and writes the records that the audit names.
 
-import { base64Of, bytesOf, nameOf } from './format.js'
+import { isHarmless } from './audit.js'
+import { base64Of, nameOf } from './format.js'
+import { about } from './state.js'
 
 /** @typedef {{finding: Finding, sentMs: number, record: Message}} Victim a record of a finding */
 
 const standInNote = 'This stands in for your producer.'
 const programNote = 'Run your program here: an accident waits for its request.'
+/** The client id of the page's writes. */
+const ownClient = 'minikafka'
 
-/** @param {Recording} recording @param {Moment} now @param {Finding[]} findings @returns {Replay} */
-export function replay(recording, now, findings) {
-  /** @type {Click[]} */
-  const clicks = [...recording.clicks, now]
-  const victims = victimsOf(findings, clicks)
-  const accidents = idsOf(clicks, command => command.verb.startsWith('accident ') && command.verb !== 'accident end')
+/** No consumer reads the records of a test. @param {Finding} f */
+export const kindOf = f => f.kind === 'read-then-lost' ? 'lost' : f.kind
+
+/** @param {Recording} recording @param {Moment} now @param {Audit} [audit] @returns {Replay} */
+export function replay(recording, now, audit) {
+  const failed = now.accidents.filter(a => a.state === 'failed').map(a => a.id)
+  /** An accident that has failed would fail the test. @type {Click[]} */
+  const clicks = [...recording.clicks.filter(c => !(arms(c.command) && failed.includes(c.result?.id ?? 0))), now]
+  const victims = audit ? victimsOf(audit, clicks) : new Set()
+  const accidents = idsOf(clicks, arms)
   /** @type {Record<string, number[]>} */
   const numbered = { 'accident end': accidents, 'fault remove': idsOf(clicks, command => command.verb === 'fault add') }
-  /** @type {Step[]} */
-  const steps = []
+  const steps = faultsAt(recording.clicks[0])
   clicks.forEach((click, i) => {
-    if (i > 0) steps.push(...between(clicks[i - 1], click, victims, accidents))
-    if (!click.command) return
-    const { command } = click, ids = numbered[command.verb]
-    // A new cluster numbers faults and accidents from 1.
-    const args = ids ? command.args.flatMap(arg => arg.split(',')).map(n => n === 'all' ? n : `${ids.indexOf(+n) + 1}`).filter(n => n !== '0') : command.args
-    if (args.length > 0 || command.args.length === 0) steps.push({ ...command, args, nodes: click.result?.nodes })
-    if (command.verb === 'fault add') steps.push({ verb: '', args: [], note: 'Run your program here: only the requests of Kafka clients meet this fault.' })
+    if (i > 0) addAccidents(steps, clicks[i - 1], click, victims, accidents)
+    steps.push(...standIns(dueAt(click, victims), victims), ...waits(clicks[i - 1], click))
+    const step = stepOf(click, numbered)
+    if (!step) return
+    if (breaks(step) && mayBeCopying(steps)) steps.push({ verb: 'status', args: [], note: 'This lets the followers copy, unless a fault holds them up.' })
+    steps.push(step)
+    if (step.verb === 'fault add') steps.push({ verb: '', args: [], note: 'Run your program here: only the requests of Kafka clients meet this fault.' })
   })
   const armed = now.accidents.some(a => a.state === 'armed' && accidents.includes(a.id))
   if (accidents.length > 0) steps.push({ verb: 'accident end', args: [], note: armed ? programNote : '' })
-  return { ...recording, steps: [...missingTopics(recording, steps), ...steps] }
+  if (numbered['fault remove'].length > 0) steps.push({ verb: 'fault list', args: [], note: 'Without this, a fault that no request has met fails the test.' })
+  const shown = audit?.findings.filter(f => !isHarmless(f)).map(kindOf) ?? []
+  // To check for findings in a cluster without any record would fail the script.
+  const hasRecords = shown.length > 0 || steps.some(s => s.verb === 'produce' && !s.optional)
+  const kinds = hasRecords ? [...new Set(['lost', 'duplicated', ...shown])] : []
+  return { brokers: recording.brokers, controllers: recording.controllers, kinds, steps: [...missingTopics(recording, steps), ...steps] }
 }
+
+/** Says what a test lacks to behave as the cluster on the page. @param {Finding | undefined} f a finding that it misses @param {Recording} recording */
+export function whatIsMissing(f, { clicks }) {
+  const isOld = (/** @type {number} */ timeMs) => timeMs < clicks[0]?.timeMs
+  if (f && isOld(Date.parse(f.time)) && !f.records?.some(r => !isOld(r.TimeMs))) return 'That has happened before the first click that the page remembers.'
+  if (f?.group) return `It lacks the consumers of the group ${f.group}: run your program in the test.`
+  const program = f?.producer && f.producer.client_id !== ownClient ? `the requests of ${f.producer.client_id}: run your program in the test. It also lacks ` : ''
+  return `It lacks ${program}the pauses between your clicks, and what you did before the first click or in a shell.`
+}
+
+/** @param {Command} [command] */
+const arms = command => about.verbs.some(v => v.name === command?.verb && v.kind === 'accident')
+
+/** @param {Command} command */
+const breaks = command => about.verbs.some(v => v.name === command.verb && v.kind === 'fault')
+
+/** Whether followers may lack a write. Before a click, they have had the time to copy it. @param {Step[]} steps */
+const mayBeCopying = steps => steps.findLast(s => s.verb === 'status' || s.flags?.acks === '1')?.verb === 'produce'
 
 /** @param {Click[]} clicks @param {(command: Command) => boolean} makes */
 const idsOf = (clicks, makes) => clicks.flatMap(c => c.command && makes(c.command) ? c.result?.id ?? [] : [])
 
-/** The audit cuts long values, and replaces bytes that are not UTF-8. @param {string} value */
-const legible = value => value.replaceAll('\ufffd', '')
-
-/** Leaves out earlier findings, and records that were clicks. @param {Finding[]} findings @param {Click[]} clicks @returns {Set<Victim>} */
-function victimsOf(findings, clicks) {
-  const written = clicks.flatMap(c => c.command?.records?.map(r => legible(new TextDecoder().decode(bytesOf(r.Value ?? '')))) ?? [])
-  const clicked = (/** @type {string} */ value) => written.some(w => value.endsWith('…') ? w.startsWith(value.slice(0, -1)) : w === value)
-  return new Set(findings.filter(f => f.producer && f.partition >= 0 && Date.parse(f.time) >= clicks[0].timeMs)
-    .flatMap(finding => (finding.records ?? []).filter(r => !clicked(legible(r.value))).map(r => ({
-      finding,
-      sentMs: Math.min(Date.parse(r.time), Date.parse(finding.time)),
-      record: { Key: r.key ? base64Of(r.key) : null, Value: base64Of(r.value), Headers: null },
-    }))))
+/** Causes the faults that were in force at a moment. @param {Moment} moment @returns {Step[]} */
+function faultsAt({ states, cut, partitions }) {
+  /** @type {(verb: string, ...nodes: string[]) => Step} */
+  const onNodes = (verb, ...nodes) => ({ verb, args: nodes, nodes })
+  const argOf = (/** @type {string} */ node) => node.replace('broker ', '').replace(' ', ':')
+  return [
+    ...partitions.filter(p => p.held).map(p => ({ verb: 'hold', args: [nameOf(p)] })),
+    ...Object.entries(states).flatMap(([node, state]) => state === 'running' ? [] : onNodes(state === 'paused' ? 'pause' : 'crash', node)),
+    ...cut.map(l => onNodes('cut', argOf(l.from), argOf(l.to))),
+  ].map((step, i) => ({ ...step, note: i === 0 ? 'The cluster was like this at the first click.' : '' }))
 }
 
-/** What has happened between two clicks. @param {Click} last @param {Click} next @param {Set<Victim>} victims @param {number[]} accidents */
-function between(last, next, victims, accidents) {
-  const due = () => [...victims].filter(v => v.sentMs < next.timeMs).sort((a, b) => a.sentMs - b.sentMs)
-  /** @type {Step[]} */
-  const steps = []
+/** Returns the step of a click, unless it has changed nothing. @param {Click} click @param {Record<string, number[]>} numbered @returns {Step | undefined} */
+function stepOf({ command, result, states, failed }, numbered) {
+  if (!command) return undefined
+  const ids = numbered[command.verb]
+  // A new cluster numbers faults and accidents from 1.
+  const args = ids ? command.args.flatMap(arg => arg.split(',')).map(n => n === 'all' ? n : `${ids.indexOf(+n) + 1}`).filter(n => n !== '0') : command.args
+  // The command skips a node that is in the wanted state already, but Go fails the test.
+  const stops = ['crash', 'power-off', 'shutdown'].includes(command.verb)
+  const isSkipped = (/** @type {string} */ node) => stops ? !['running', 'paused'].includes(states[node]) : command.verb === 'restart' && states[node] === 'running'
+  const nodes = result?.nodes?.filter(node => !isSkipped(node))
+  const hasNoEffect = nodes?.length === 0 || (args.length === 0 && command.args.length > 0)
+  return hasNoEffect ? undefined : { ...command, args, nodes, id: result?.id, optional: failed, note: failed ? 'This write has failed.' : '' }
+}
+
+/** Leaves out the records of earlier findings, and those that were clicks. @param {Audit} audit @param {Click[]} clicks @returns {Set<Victim>} */
+function victimsOf({ findings, from, to }, clicks) {
+  const writes = clicks.filter(c => c.command?.verb === 'produce')
+  return new Set(findings.filter(f => f.producer && f.partition >= 0).flatMap(finding => (finding.records ?? []).flatMap(r => {
+    const foundMs = Date.parse(finding.time), isTimeOfSend = Date.parse(from) <= r.TimeMs && r.TimeMs <= Date.parse(to)
+    const sentMs = isTimeOfSend ? r.TimeMs : foundMs
+    const isClick = finding.producer?.client_id === ownClient && writes.some(c => c.timeMs <= sentMs && sentMs <= (c.endMs ?? 0))
+    const isEarlier = Math.max(sentMs, foundMs) < clicks[0].timeMs
+    return isClick || isEarlier ? [] : { finding, sentMs, record: { Key: r.Key, Value: r.Value, Headers: null } }
+  })))
+}
+
+/** @param {Click} click @param {Set<Victim>} victims */
+const dueAt = (click, victims) => [...victims].filter(v => v.sentMs < click.timeMs).sort((a, b) => a.sentMs - b.sentMs)
+
+/** Adds the accidents that have happened between two clicks. @param {Step[]} steps @param {Click} last @param {Click} next @param {Set<Victim>} victims @param {number[]} accidents */
+function addAccidents(steps, last, next, victims, accidents) {
   for (const a of next.accidents.filter(a => accidents.includes(a.id) && ['under-way', 'repaired'].includes(a.state))) {
     const was = last.accidents.find(old => old.id === a.id)?.state ?? 'armed'
     if (was === a.state) continue
@@ -62,19 +115,26 @@ function between(last, next, victims, accidents) {
       if (was === 'armed') steps.push({ verb: '', args: [], note: programNote })
       continue
     }
-    if (was === 'armed' && last.command?.verb !== 'produce') {
-      const hit = due().find(({ finding: f }) => f.topic === a.topic && (a.partition < 0 || f.partition === a.partition))?.finding
+    const covers = (/** @type {string} */ name) => name === nameOf(a) || (a.partition < 0 && name.startsWith(`${a.topic}/`))
+    const writes = steps.slice(steps.findIndex(s => arms(s) && s.id === a.id)).filter(s => s.verb === 'produce' && covers(s.args[0]))
+    const lacking = a.nth - (a.request ? writes : writes.flatMap(s => s.records)).length
+    if (lacking > 0) {
+      const due = dueAt(next, victims), hit = due.find(v => covers(nameOf(v.finding)))?.finding
       const target = nameOf(hit ?? { topic: a.topic, partition: Math.max(0, a.partition) })
-      steps.push(...fillers(target, hit ? a.nth - 1 : a.nth, Boolean(a.request)), ...standIns(due().filter(v => v.finding === hit), victims))
+      steps.push(...fillers(target, hit ? lacking - 1 : lacking, Boolean(a.request)), ...standIns(due.filter(v => v.finding === hit), victims))
     }
     if (a.state === 'repaired') steps.push({ verb: 'accident wait', args: [`${accidents.indexOf(a.id) + 1}`] })
   }
-  steps.push(...standIns(due(), victims))
-  const p = last.command?.verb === 'chaos' ? undefined : next.watched // The ISRs of chaos pass too quickly.
-  if (p?.isr?.length && last.watched && `${p.isr.toSorted()}` !== `${last.watched.isr?.toSorted()}`) {
-    steps.push({ verb: 'wait isr', args: [nameOf(p), ...p.isr.map(String)], flags: { timeout: '10s' }, optional: true })
-  }
-  return steps
+}
+
+/** Waits for the in-sync replicas that have changed between two clicks. @param {Click | undefined} last @param {Click} next @returns {Step[]} */
+function waits(last, next) {
+  if (last?.command?.verb === 'chaos') return [] // Its ISRs pass too quickly.
+  return next.partitions.flatMap(p => {
+    const before = last?.partitions.find(old => nameOf(old) === nameOf(p))?.isr ?? p.replicas
+    if (!p.isr?.length || p.leader < 0 || `${p.isr.toSorted()}` === `${before.toSorted()}`) return []
+    return { verb: 'wait isr', args: [nameOf(p), ...p.isr.map(String)], flags: { timeout: '10s' }, optional: true }
+  })
 }
 
 /** Records that bring on an accident. @param {string} target @param {number} length @param {boolean} singly @returns {Step[]} */
@@ -88,7 +148,9 @@ function standIns(some, left) {
   some.forEach(v => left.delete(v))
   return [...Map.groupBy(some, v => v.finding)].flatMap(([f, all]) => {
     const step = { verb: 'produce', args: [nameOf(f)], flags: { acks: f.producer?.acks === -1 ? 'all' : '1' }, records: all.map(v => v.record), optional: true }
-    return [{ ...step, note: standInNote }, ...f.kind === 'duplicated' ? [{ ...step, note: 'It sends again.' }] : []]
+    const isCut = all.some(v => [v.record.Key, v.record.Value].some(bytes => atob(bytes ?? '').endsWith(atob(base64Of('…')))))
+    const note = isCut ? `${standInNote} The audit remembers only the beginning of long keys and values.` : standInNote
+    return [{ ...step, note }, ...f.kind === 'duplicated' ? [{ ...step, note: 'It sends again.' }] : []]
   })
 }
 

@@ -16,7 +16,7 @@ export function recordTable(records, wanted = { text: '', key: '' }) {
   return [
     table(['Partition', 'Offset', `Time (${zone})`, 'Key', 'Value', 'Headers'], existing.map(r => row(r, wanted))),
     gone && note(`The topic no longer has ${count(gone.length, 'record')} of this list.`),
-    unknown && h('p.problem', {}, `The list hides ${count(unknown.length, 'record')} until a leader answers.`),
+    unknown && h('p.problem', {}, `The list hides ${count(unknown.length, 'record')} until a leader answers, and can read that far.`),
   ]
 }
 
@@ -34,7 +34,7 @@ function row(r, wanted) {
     h('span', {}, highlight(first.Key, text), ': ', brief(first.Value)), headers.length > 1 && badge(`+${headers.length - 1}`))
   return [
     r.Partition, [button(r.Offset, () => inspect(r, wanted), { class: 'link', 'aria-label': `Open offset ${r.Offset}` }), mark(r)], dateTime(r.Timestamp),
-    brief(r.Key, key || text), brief(r.Value), briefHeaders,
+    brief(r.Key, key || text), [brief(r.Value), r.Hit && brief(r.Hit)], briefHeaders,
   ]
 }
 
@@ -43,35 +43,39 @@ const meanings = {
   open: 'Its transaction has not ended: consumers with read_committed wait for that.',
 }
 
-/** Shows a key or a value in full. @param {Bytes} bytes @param {string} hit */
+/** Shows a key or a value in full. An excerpt has a hit that indenting or a hex dump has taken apart. @param {Bytes} bytes @param {string} hit */
 function content(bytes, hit, cut = false) {
-  const { id, rest } = splitSchema(bytes)
-  return [id && note(`Schema id ${id} of a Schema Registry is in the first 5 bytes. This follows:`), h('pre', {}, highlight(indent(show(rest, cut)), hit))]
+  const { id, rest } = splitSchema(bytes), all = h('pre', {}, highlight(indent(show(rest, cut)), hit))
+  return [!all.querySelector('mark') && foundIn(bytes, hit), id && note(`Schema id ${id} of a Schema Registry is in the first 5 bytes. This follows:`), all]
 }
 
-/** The record in the open dialog. @type {{topic: string, record: Stored, close(): void} | undefined} */
+/** @param {Bytes} bytes @param {string} hit */
+const foundIn = (bytes, hit) => findHit(bytes, hit) && note('Found: ', h('code', {}, excerpt(bytes, hit)))
+
+/** The record in the open dialog. @type {{topic: string, record: Stored, element: HTMLDialogElement} | undefined} */
 let inspected
 
 /** @param {Stored} r @param {Wanted} wanted */
 function inspect(r, { text, key }) {
   const { topic } = state, shown = bytesOf(r.Value ?? '').length, cut = shown < r.Size
-  const close = dialog(`${topic}/${r.Partition}, offset ${r.Offset}`, note(`${dateTime(r.Timestamp)}, ${zone}`),
+  const element = dialog(`${topic}/${r.Partition}, offset ${r.Offset}`, note(`${dateTime(r.Timestamp)}, ${zone}`),
     r.Transaction && h('p', {}, mark(r), ' ', meanings[r.Transaction]),
     h('h3', {}, 'Key'), content(r.Key, key || text),
-    h('div.title', {}, h('h3', {}, `Value, ${count(r.Size, 'byte')}`), r.Value !== null && button('Save the value', () => save(topic, r))),
-    content(r.Value, text, cut),
+    h('div.title', {}, h('h3', {}, r.Value === null ? 'Value: none, so this is a tombstone' : `Value, ${count(r.Size, 'byte')}`), r.Value !== null && button('Save the value', () => save(topic, r))),
+    r.Hit && foundIn(r.Hit, text),
+    r.Value !== null && content(r.Value, text, cut),
     cut && note(`These are the first ${count(shown, 'byte')}. Save the value to get all.`),
     r.Headers && table(['Header', 'Value'], r.Headers.map(x => [highlight(x.Key, text), h('pre', {}, highlight(show(x.Value), text))])))
-  inspected = { topic, record: { ...r }, close }
+  inspected = { topic, record: { ...r }, element }
 }
 
 /** Closes the dialog of a record that no longer exists. @param {AbortSignal} signal */
 export async function recheckInspected(signal) {
-  if (!inspected || !document.querySelector('dialog pre')) return
-  const { topic, record, close } = inspected
+  if (!inspected?.element.open) return
+  const { topic, record, element } = inspected
   await recheck(topic, [record], signal)
   if (record.missing !== 'gone') return
-  close()
+  element.close()
   toast(`${topic}/${record.Partition} no longer has the record at offset ${record.Offset}.`)
 }
 

@@ -1,7 +1,7 @@
 // Searches all partitions of a topic. The server searches only while the page asks for more.
 
 import { api } from './api.js'
-import { button, byId, field, form, h, note } from './dom.js'
+import { button, byId, field, form, h, note, pager } from './dom.js'
 import { count, number } from './format.js'
 import { recheck, recordTable } from './rows.js'
 import { loops, state } from './state.js'
@@ -39,6 +39,7 @@ export async function loadSearch(signal) {
   }
   const shown = s.records.length === pageRows ? [] : s.records // A full page stays until there is another match.
   const answer = await api('search', { topic: state.topic, text: s.text, key: s.key || null, reading: s.reading, limit: pageRows - shown.length }, signal)
+  if (shown !== s.records && answer.records.length > 0) s.previous = { ...s, offline: [...s.offline], phase: 'paused' }
   s.reading = answer.reading
   s.searched += answer.searched
   s.found += answer.records.length
@@ -69,12 +70,17 @@ export function searchResults() {
     s.phase = s.phase === 'running' ? 'paused' : 'running'
     loops.tab.restart()
   }
+  const back = () => {
+    search = s.previous
+    loops.tab.restart()
+  }
   const searched = done ? count(total, 'record') : `${number(s.searched)} of about ${count(total, 'record')}`
   return [
     h('div.progress', {},
       h('progress', { max: total || 1, value: done ? total || 1 : s.searched, 'aria-label': 'Progress' }),
       h('span', { role: 'status' }, `Searched ${searched}, found ${number(s.found)}.`),
-      !done && button(s.phase === 'running' ? 'Stop' : 'Continue', toggle)),
+      !done && button(s.phase === 'running' ? 'Stop' : 'Continue', toggle),
+      s.previous && pager('Previous page', true, back)),
     s.offline.length > 0 && h('p.problem', {}, `Partition ${s.offline.join(', ')} has no leader, and is not searched.`),
     s.found > s.records.length && note(`These are the matches ${number(s.found - s.records.length + 1)} to ${number(s.found)}.`),
     s.records.length > 0 && recordTable(s.records, s),

@@ -5,19 +5,22 @@ import { textOf } from './format.js'
 /** @param {string} word */
 const quote = word => /^[\w.,:=/@-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`
 
-/** @param {Replay} replay @param {Timers} timers */
-export function shellScript({ brokers, controllers, steps }, { kafka, configs = {}, version }) {
+/** @param {Replay} replay @param {Setup} setup */
+export function shellScript({ brokers, controllers, steps, kinds }, setup) {
+  /** @type {(scope: string, configs?: Strings) => string[]} */
+  const set = (scope, configs = {}) => Object.entries(configs).map(config => quote(`--set=${scope}${config.join('=')}`))
   const options = [
-    `--broker-ids=${brokers}`, controllers > 1 && `--controllers=${controllers}`, kafka && '--timings=kafka',
-    version && quote(`--kafka-version=${version}`),
-    ...Object.entries(configs).map(config => quote(`--set=${config.join('=')}`)),
+    `--broker-ids=${brokers}`, controllers > 1 && `--controllers=${controllers}`, setup.kafka_timings && '--timings=kafka',
+    setup.version && quote(`--kafka-version=${setup.version}`),
+    ...set('', setup.configs), ...brokers.flatMap(id => set(`${id}:`, setup.broker_configs[id])), ...set('controller:', setup.controller_configs),
+    kinds.length > 0 && `--fail-on=${kinds}`,
   ].filter(Boolean)
   const body = steps.flatMap(s => [s.note && `# ${s.note}`, s.verb && command(s) + (s.optional ? ' || true' : '')]).filter(Boolean).join('\n')
   let end = 'STEPS'
   while (body.includes(end)) end += '_'
   return `#!/bin/sh
-# Runs on a new cluster. The exit code is 3 if records are lost or duplicated.
-minikafka run ${options.join(' ')} --fail-on=lost,duplicated -- sh -e <<'${end}'
+# Runs on a new cluster. The exit code is 3 if records are ${kinds.join(' or ') || 'lost'}.
+minikafka run ${options.join(' ')} -- sh -e <<'${end}'
 ${body}
 ${end}
 `
@@ -25,6 +28,7 @@ ${end}
 
 /** @param {Step} step */
 function command({ verb, args, flags = {}, configs = [], records = [] }) {
+  if (verb === 'status') return 'minikafka status >/dev/null'
   const options = [...Object.entries(flags).map(([name, value]) => `--${name}=${value}`), ...configs.map(config => `--set=${config}`)]
   const values = records.flatMap(r => r.Key === null && !r.Headers?.length && r.Value && textOf(r.Value) || [])
   /** @type {(options: string[], args: string[]) => string} */

@@ -3,9 +3,9 @@
 import { api } from './api.js'
 import { click, tidy } from './clicks.js'
 import { ask, badge, button, card, field, h, note, table } from './dom.js'
-import { lines, number, size } from './format.js'
-import { filtered, filterField, list, redraw } from './lists.js'
-import { block, bootstrap, go, isInternal, loadStatus, state } from './state.js'
+import { count, nameOf, number, settings, size } from './format.js'
+import { filtered, filterField, list } from './lists.js'
+import { block, bootstrap, chosen, go, isInternal, loadStatus, redraw, state } from './state.js'
 
 /** @type {Answers['configs'] | undefined} */
 let configs
@@ -13,18 +13,38 @@ let configs
 let sizes = new Map()
 
 export const topicsTab = {
-  draw: () => state.topic ? [listCard(), partitionsCard(), configsCard()] : welcomeCard(),
+  draw: () => [state.topics.size > 0 && listCard(), absenceCard() ?? [partitionsCard(), configsCard()]],
   reset: () => { configs = undefined },
   /** @param {AbortSignal} signal */
   async load(signal) {
-    if (state.topic) configs = await api('configs', { topic: state.topic }, signal)
+    if (chosen()) configs = await api('configs', { topic: state.topic }, signal)
     redraw() // The sizes may take longer.
     sizes = new Map(Object.entries(await api('sizes', {}, signal)))
     return 3000
   },
 }
 
-export function welcomeCard() {
+/** Returns the card that takes the place of the chosen partition, unless that exists. */
+export function absenceCard() {
+  if (chosen()) return null
+  if (!state.topic) return welcomeCard()
+  const name = state.topics.has(state.topic) ? nameOf(state) : state.topic
+  return card(`${name} does not exist`, button('Create a topic', createTopic), note('It appears here if it is created. You can also choose another at the top.'))
+}
+
+const troublesShown = 3
+
+/** The sentences of status for the chosen topic. That of the chosen partition comes first. */
+export function troubles() {
+  const others = state.topics.get(state.topic)?.filter(p => p.partition !== state.partition) ?? []
+  const all = [state.picture?.partition ?? chosen(), ...others].flatMap(p => p?.trouble ?? []), more = all.length - troublesShown
+  return [
+    all.slice(0, troublesShown).map(text => h('p.problem', {}, `${text}.`)),
+    more > 0 && h('p.problem', {}, `Topics shows ${count(more, 'more partition')} without a leader or enough in-sync replicas.`),
+  ]
+}
+
+function welcomeCard() {
   return card('This cluster has no topics yet', null, h('ol.welcome', {},
     h('li', {}, button('Create a topic', createTopic, { class: 'primary' })),
     h('li', {}, 'Start your program with ', h('code.address', {}, `bootstrap.servers=${bootstrap()}`)),
@@ -38,7 +58,7 @@ function createTopic() {
     field('Replicas', h('input', { name: 'replicas', type: 'number', required: true, min: 1, value: Math.min(3, state.nodes.brokers.length) })),
     field('Configs', h('textarea', { name: 'configs', placeholder: 'min.insync.replicas=2' }), 'name=value, one in each line'),
   ], async values => {
-    await click({ verb: 'topics create', args: [`${values.topic}:${values.partitions}:${values.replicas}`], configs: lines(values.configs) })
+    await click({ verb: 'topics create', args: [`${values.topic}:${values.partitions}:${values.replicas}`], configs: settings('Configs', values.configs) })
     await loadStatus()
     go({ topic: values.topic, partition: 0 })
   })
@@ -47,6 +67,7 @@ function createTopic() {
 /** @param {Partition[]} partitions */
 function health(partitions) {
   if (partitions.some(p => p.leader < 0)) return badge('no leader', 'bad')
+  if (partitions.some(p => p.trouble)) return badge('below the minimum ISR', 'bad')
   return partitions.every(p => p.isr?.length === p.replicas.length) ? badge('in sync', 'good') : badge('under-replicated', 'warn')
 }
 
@@ -70,7 +91,7 @@ function partitionsCard() {
   const known = (/** @type {number} */ n) => n < 0 ? '–' : n
   const remove = () => ask(`Delete ${topic} with all its records?`, 'Delete', [], () => click({ verb: 'topics delete', args: [topic] }))
   const empty = () => ask(`Delete all records of ${topic}?`, 'Empty', [], () => tidy({ verb: 'topics empty', args: [topic] }))
-  return card(`Partitions of ${topic}`, [button('Empty the topic', empty), button('Delete the topic', remove)],
+  return card(`Partitions of ${topic}`, isInternal(topic) ? badge('internal') : [button('Empty the topic', empty), button('Delete the topic', remove)],
     table(['Partition', 'Leader', 'Replicas', 'ISR', 'Log start', 'High watermark', 'State'], block().map(p => [
       button(p.partition, () => go({ tab: 'Cluster', partition: p.partition }), { class: 'link' }),
       known(p.leader), p.replicas.join(', '), p.isr?.join(', '), known(p.log_start), known(p.high_watermark), health([p]),

@@ -7,7 +7,10 @@ type Child = Node | string | number | false | null | undefined | Child[]
 interface Param { name: string, type: string, optional?: boolean, repeated?: boolean, default?: string }
 interface Verb { name: string, kind?: string, about: string, args: Param[], flags: Param[] }
 interface Command { verb: string, args: string[], flags?: Strings, records?: Message[], configs?: string[] }
-interface Timers { kafka: boolean, configs?: Strings, version?: string }
+interface Setup {
+  kafka_timings: boolean, version: string
+  configs: Strings, broker_configs: Record<number, Strings>, controller_configs: Strings
+}
 interface Result { id?: number, nodes?: string[] }
 
 interface ClusterNode { id: number, state: string, addr?: string, active?: boolean, fenced?: boolean, disk?: Record<string, number> }
@@ -25,15 +28,19 @@ interface Status {
 interface Accident { id: number, topic?: string, partition: number, request?: string, nth: number, story: string, state: string, error?: string }
 interface TimelineEvent { seq: number, time: string, broker: number, kind: string, text: string }
 interface Cell { offset: number, epoch: number, value: Bytes, marker: boolean }
+/** What the page knows of a replica's log. Without cells, it knows only the offsets. */
+interface KnownLog { log_start: number, log_end: number, cells: Cell[] | null }
 interface Picture {
   seq: number, sum: number, nodes: Status | null, topics: number, partition: Partition | null, topic_id: string
-  accidents: Accident[]
-  events: TimelineEvent[], eventful: boolean, from: number, cells: Record<number, Cell[] | null>
+  accidents: Accident[], chaos: boolean
+  events: TimelineEvent[], eventful: boolean, cells: Record<number, Cell[] | null>
 }
 
 interface Message { Key: Bytes, Value: Bytes, Headers: { Key: string, Value: Bytes }[] | null }
 interface Stored extends Message {
   Partition: number, Offset: number, Timestamp: number, Size: number, Sum: string, Transaction?: 'aborted' | 'open'
+  /** The value from the hit of a search on, if Value is cut before it. */
+  Hit?: string
   /** The page sets this when it checks the record again. It is unknown while no leader responds. */
   missing?: 'gone' | 'unknown'
 }
@@ -51,14 +58,18 @@ interface Batches { client_id: string, producer_id: number, batches: number, rec
 interface Producer { client_id: string, acks: number, idempotent: boolean }
 interface Finding {
   kind: string, topic: string, partition: number, count: number, time: string, cause: string, remedy?: string
-  records?: { offset: number, time: string, key?: string, value: string }[], producer?: Producer, group?: string
+  records: { Offset: number, TimeMs: number, Key: Bytes, Value: Bytes }[] | null, producer?: Producer, group?: string
 }
-interface AuditReport { to: string, acknowledged: number, findings: Finding[] | null, limits?: string[] }
+interface Audit {
+  from: string, to: string, took_ms: number, acknowledged: number, redelivered: number
+  findings: Finding[], more: number, limits: string[] | null
+}
 
 interface Answers {
-  about: { verbs: Verb[], help: Strings, timers: Timers, run: string }
+  about: { verbs: Verb[], help: Strings, setup: Setup, run: string }
   status: { status: Status, accidents: Accident[], time_ms: number, run: string, disk_error: string }
   picture: Picture
+  stopped: KnownLog
   /** A number is an index into the records that the page shows. */
   records: Listing<(Stored | number)[]>
   search: { records: Stored[], reading: object, searched: number, offline: number[] }
@@ -69,22 +80,26 @@ interface Answers {
   groups: { groups: Group[], total: number }
   producers: { producers: Batches[], settings: { producer: Producer }[] | null, total: number }
   sizes: Record<string, number>
-  audit: { report: AuditReport, more: number, redelivered: number, took_ms: number }
-  do: { error?: string, text?: string, result: unknown }
+  audit: Audit
+  rehearse: Finding[]
+  do: { error?: string, code?: string, text?: string, result: unknown, time_ms: number }
 }
 
-/** The cluster just before a click, and the partition on the screen. */
-interface Moment { timeMs: number, accidents: Accident[], watched?: Partition }
-interface Click extends Moment { command?: Command, result?: Result }
+/** The cluster just before a click. States are by the names that commands take. The partitions are those in use. */
+interface Moment { timeMs: number, accidents: Accident[], states: Strings, cut: Link[], partitions: Partition[] }
+interface Click extends Moment { command?: Command, result?: Result, endMs?: number, failed?: boolean }
 /** The nodes are those at the first click. A topic has the replicas of each partition, the leader first. */
 interface Recording { brokers: number[], controllers: number, topics: [string, number[][]][], clicks: Click[] }
 /** A line of a test. It may fail if it is optional. */
 interface Step extends Command, Result { optional?: boolean, note?: string }
-interface Replay { brokers: number[], controllers: number, steps: Step[] }
+/** A test. It fails for the findings of its kinds. */
+interface Replay { brokers: number[], controllers: number, steps: Step[], kinds: string[] }
 /** What a search looks for. An empty text or key selects all records. */
 interface Wanted { text: string, key: string }
 /** A search of a topic. Its records are the page of matches on the screen. */
 interface Search extends Wanted {
   phase: 'running' | 'paused' | 'done', reading?: object, records: Stored[], offline: number[]
   total: number, searched: number, found: number
+  /** The search as it was on the previous page of matches. */
+  previous?: Search
 }
