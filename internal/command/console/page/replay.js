@@ -9,6 +9,11 @@ import { about } from './state.js'
 
 const standInNote = 'This stands in for your producer.'
 const programNote = 'Run your program here: an accident waits for its request.'
+/** @type {Step[]} */
+const afterFault = [
+  { verb: 'fault list', args: [], note: 'Without this, a fault that no request meets fails the test.' },
+  { verb: '', args: [], note: 'Run your program here: only the requests of Kafka clients meet this fault.' },
+]
 /** The client id of the page's writes. */
 const ownClient = 'minikafka'
 
@@ -32,11 +37,10 @@ export function replay(recording, now, audit) {
     if (!step) return
     if (breaks(step) && mayBeCopying(steps)) steps.push({ verb: 'status', args: [], note: 'This lets the followers copy, unless a fault holds them up.' })
     steps.push(step)
-    if (step.verb === 'fault add') steps.push({ verb: '', args: [], note: 'Run your program here: only the requests of Kafka clients meet this fault.' })
+    if (step.verb === 'fault add') steps.push(...afterFault)
   })
   const armed = now.accidents.some(a => a.state === 'armed' && accidents.includes(a.id))
   if (accidents.length > 0) steps.push({ verb: 'accident end', args: [], note: armed ? programNote : '' })
-  if (numbered['fault remove'].length > 0) steps.push({ verb: 'fault list', args: [], note: 'Without this, a fault that no request has met fails the test.' })
   const shown = audit?.findings.filter(f => !isHarmless(f)).map(kindOf) ?? []
   // To check for findings in a cluster without any record would fail the script.
   const hasRecords = shown.length > 0 || steps.some(s => s.verb === 'produce' && !s.optional)
