@@ -2,6 +2,7 @@ package minikafka
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	"github.com/minikafka/minikafka/internal/engine"
@@ -38,7 +39,17 @@ func (c *Cluster) EmptyTopic(name string) {
 func (c *Cluster) DeleteTopic(name string) { c.t.Helper(); check(c.t, c.cluster.DeleteTopic(name)) }
 
 // Topics returns the sorted names of all topics, including Kafka's internal ones.
-func (c *Cluster) Topics() []string { return c.cluster.Topics() }
+func (c *Cluster) Topics() []string {
+	c.t.Helper()
+	stage := engine.Of(c.cluster)
+	ctx, cancel := stage.Deadline()
+	defer cancel()
+	names, err := stage.TopicNames(ctx)
+	if errors.Is(err, ErrClosed) {
+		return nil
+	}
+	return must(c.t, names, err)
+}
 
 // Produce writes records as one batch with acks=all, without a client, and returns
 // the offset of the first.
@@ -99,9 +110,17 @@ func (c *Cluster) Group(id string) GroupState {
 }
 
 // CommittedOffset returns the offset that a group has committed for a partition, or -1 if it has committed none.
+// It waits for the group's coordinator.
 func (c *Cluster) CommittedOffset(group, topic string, partition int32) int64 {
 	c.t.Helper()
-	return c.Group(group).Offset(topic, partition)
+	g := c.Group(group)
+	if g.State == "" {
+		c.Wait("a coordinator of group "+group, func() bool {
+			g = c.Group(group)
+			return g.State != ""
+		})
+	}
+	return g.Offset(topic, partition)
 }
 
 // Groups returns the state of every group, as [Cluster.Group] does for one. It leaves out those whose coordinator is down.

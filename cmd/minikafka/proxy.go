@@ -37,7 +37,7 @@ func newProxy(o *clientOptions) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "proxy --to HOST:PORT,...",
 		Short: "Run a proxy in front of any Kafka cluster, to make requests fail and audit the records",
-		Long: `Run a proxy in front of any Kafka cluster until SIGINT or SIGTERM. You can then make requests fail with
+		Long: `Run a proxy in front of any Kafka from 2.8 on until SIGINT or SIGTERM. You can then make requests fail with
 minikafka fault, and see what was lost with minikafka audit.
 
 As soon as clients can connect, the proxy prints one line to standard output: the value for bootstrap.servers. The proxy

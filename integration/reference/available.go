@@ -67,7 +67,7 @@ func Available() error {
 	if v := javaVersion(string(out)); v < oldestJava {
 		return fmt.Errorf("%w: java is version %d, %d or later is needed", ErrUnavailable, v, oldestJava)
 	}
-	if dir, err := cacheDir(); err == nil && isDir(dir) {
+	if dir, err := cacheDir(Version); err == nil && isDir(dir) {
 		return nil
 	}
 	if _, err := exec.LookPath("mvn"); err != nil {
@@ -91,8 +91,8 @@ func isDir(path string) bool {
 	return err == nil && info.IsDir()
 }
 
-// cacheDir is the folder of this version's jars. It is there only when it is complete.
-func cacheDir() (string, error) {
+// cacheDir is the folder of a version's jars. It is there only when it is complete.
+func cacheDir(version string) (string, error) {
 	base := os.Getenv(CacheEnv)
 	if base == "" {
 		user, err := os.UserCacheDir()
@@ -101,13 +101,16 @@ func cacheDir() (string, error) {
 		}
 		base = filepath.Join(user, "minikafka", "reference")
 	}
-	return filepath.Join(base, "apache-kafka-and-tools-"+Version), nil
+	return filepath.Join(base, "apache-kafka-and-tools-"+version), nil
 }
 
 // Fetch makes sure that the release is in the cache folder and returns that folder. The first time it runs Maven, which
 // takes seconds to minutes; several processes may do so at once.
-func Fetch(ctx context.Context) (string, error) {
-	dir, err := cacheDir()
+func Fetch(ctx context.Context) (string, error) { return FetchRelease(ctx, Version) }
+
+// FetchRelease is like [Fetch] for another release.
+func FetchRelease(ctx context.Context, version string) (string, error) {
+	dir, err := cacheDir(version)
 	if err != nil || isDir(dir) {
 		return dir, err
 	}
@@ -120,13 +123,13 @@ func Fetch(ctx context.Context) (string, error) {
 	}
 	defer os.RemoveAll(tmp)
 	pom := filepath.Join(tmp, "pom.xml")
-	if err := os.WriteFile(pom, []byte(project()), 0o644); err != nil {
+	if err := os.WriteFile(pom, []byte(project(version)), 0o644); err != nil {
 		return "", fmt.Errorf("reference: cache folder: %w", err)
 	}
 	jars := filepath.Join(tmp, "jars")
 	cmd := exec.CommandContext(ctx, "mvn", "-q", "-B", "-f", pom, fetchPlugin, "-DoutputDirectory="+jars, "-DincludeScope=runtime")
 	if out, err := cmd.CombinedOutput(); err != nil {
-		return "", fmt.Errorf("reference: fetching Apache Kafka %s: %w\n%s", Version, err, out)
+		return "", fmt.Errorf("reference: fetching Apache Kafka %s: %w\n%s", version, err, out)
 	}
 	// Whoever renames first has fetched; a folder that is there already is as good.
 	if err := os.Rename(jars, dir); err != nil && !isDir(dir) {
@@ -136,13 +139,13 @@ func Fetch(ctx context.Context) (string, error) {
 }
 
 // project is the Maven project whose dependencies are the release and a logger for it.
-func project() string {
+func project(version string) string {
 	const head = `<project xmlns="http://maven.apache.org/POM/4.0.0"><modelVersion>4.0.0</modelVersion>` +
 		`<groupId>minikafka</groupId><artifactId>reference</artifactId><version>1</version><dependencies>`
 	deps := ""
 	for _, d := range [][3]string{
-		{"org.apache.kafka", "kafka_2.13", Version},
-		{"org.apache.kafka", "kafka-tools", Version},
+		{"org.apache.kafka", "kafka_2.13", version},
+		{"org.apache.kafka", "kafka-tools", version},
 		{"org.apache.logging.log4j", "log4j-slf4j-impl", log4jVersion},
 		{"org.apache.logging.log4j", "log4j-core", log4jVersion},
 	} {

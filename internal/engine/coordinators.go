@@ -8,7 +8,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/minikafka/minikafka/internal/base/errorcode"
+	"github.com/minikafka/minikafka/internal/base/lists"
 )
 
 // GroupIDs returns the sorted ids of all groups. If a coordinator cannot be asked, it returns an error with the ids that the
@@ -33,38 +33,41 @@ func (s *Stage) GroupIDsActiveFirst(ctx context.Context) ([]string, error) {
 }
 
 func (s *Stage) listGroups(ctx context.Context, q kmsg.ListGroupsRequest) ([]string, error) {
-	return s.askCoordinators(ctx, "__consumer_offsets", func(broker int32) (ids []string, err error) {
-		resp, err := s.Ask(ctx, broker, new(q))
-		if err != nil {
-			return nil, err
-		}
-		list := resp.(*kmsg.ListGroupsResponse)
-		for _, g := range list.Groups {
-			ids = append(ids, g.Group)
-		}
-		return ids, errorcode.Err(list.ErrorCode)
-	})
+	return s.askCoordinators(ctx, "__consumer_offsets", func(of Asker) ([]string, error) { return ListGroups(ctx, of, q) })
+}
+
+// ListGroups asks a broker for the ids of its groups. With an error, it returns those that the broker has named.
+func ListGroups(ctx context.Context, of Asker, q kmsg.ListGroupsRequest) ([]string, error) {
+	resp, err := AskOnce[*kmsg.ListGroupsResponse](ctx, of, &q)
+	if resp == nil {
+		return nil, err
+	}
+	return lists.Map(resp.Groups, func(g kmsg.ListGroupsResponseGroup) string { return g.Group }), err
 }
 
 // TransactionalIDs is like [Stage.GroupIDs] for the ids of transactional producers.
 func (s *Stage) TransactionalIDs(ctx context.Context) ([]string, error) {
-	return s.askCoordinators(ctx, "__transaction_state", func(broker int32) (ids []string, err error) {
-		resp, err := s.Ask(ctx, broker, kmsg.NewPtrListTransactionsRequest())
-		if err != nil {
-			return nil, err
-		}
-		list := resp.(*kmsg.ListTransactionsResponse)
-		for _, t := range list.TransactionStates {
-			ids = append(ids, t.TransactionalID)
-		}
-		return ids, errorcode.Err(list.ErrorCode)
-	})
+	return s.askCoordinators(ctx, "__transaction_state", func(of Asker) ([]string, error) { return ListTransactions(ctx, of) })
 }
 
-func (s *Stage) askCoordinators(ctx context.Context, topic string, list func(broker int32) ([]string, error)) (all []string, err error) {
+// PrepareStates are the states of a transaction that has ended, but may lack markers.
+var PrepareStates = []string{"PrepareCommit", "PrepareAbort", "PrepareEpochFence"}
+
+// ListTransactions is like [ListGroups] for transactional ids. If states are given, the transaction of an id must be in one of them.
+func ListTransactions(ctx context.Context, of Asker, states ...string) ([]string, error) {
+	q := kmsg.NewPtrListTransactionsRequest()
+	q.StateFilters = states
+	resp, err := AskOnce[*kmsg.ListTransactionsResponse](ctx, of, q)
+	if resp == nil {
+		return nil, err
+	}
+	return lists.Map(resp.TransactionStates, func(t kmsg.ListTransactionsResponseTransactionState) string { return t.TransactionalID }), err
+}
+
+func (s *Stage) askCoordinators(ctx context.Context, topic string, list func(Asker) ([]string, error)) (all []string, err error) {
 	brokers, err := s.Coordinators(ctx, topic)
 	for _, broker := range brokers {
-		ids, failure := list(broker)
+		ids, failure := list(s.Asker(broker))
 		if failure != nil {
 			err = cmp.Or(err, fmt.Errorf("broker %d: %w", broker, failure))
 		}

@@ -3,6 +3,7 @@ package engine
 import (
 	"cmp"
 	"context"
+	"errors"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -11,40 +12,42 @@ import (
 	"github.com/minikafka/minikafka/server/cluster"
 )
 
-// DescribeGroup asks the coordinator of a group for its state. Without one, there is no group.
-func DescribeGroup(ctx context.Context, of Asker, coordinator int32, id string) cluster.GroupState {
+// DescribeGroup asks the coordinator of a group for its state. Without one, there is no group. With an error, the state is "".
+func DescribeGroup(ctx context.Context, of Asker, coordinator int32, id string) (cluster.GroupState, error) {
 	g := cluster.GroupState{ID: id, State: cluster.DeadGroup, Coordinator: coordinator, Members: []cluster.GroupMember{}, Offsets: []cluster.GroupOffset{}}
 	if of == nil {
-		return g
+		return g, nil
 	}
-	describers := []func(context.Context, Asker, *cluster.GroupState) bool{describeClassic, describeConsumer, describeShare, describeStreams}
+	describers := []func(context.Context, Asker, *cluster.GroupState) error{describeClassic, describeConsumer, describeShare, describeStreams}
 	for _, describe := range describers {
-		if g.State == cluster.DeadGroup && !describe(ctx, of, &g) {
+		if g.State != cluster.DeadGroup {
+			break
+		}
+		if err := describe(ctx, of, &g); err != nil {
 			g.State = ""
-			return g
+			return g, err
 		}
 	}
 	slices.SortFunc(g.Members, func(a, b cluster.GroupMember) int { return cmp.Compare(a.ID, b.ID) })
-	offsets, ok := CommittedOffsets(ctx, of, id)
+	offsets, err := CommittedOffsets(ctx, of, id)
 	g.Offsets = append(g.Offsets, offsets...)
-	if !ok {
+	if err != nil {
 		g.State = ""
 	}
-	return g
+	return g, err
 }
 
-// describeClassic describes a group of the classic protocol; ok is false if the coordinator
-// did not answer.
-func describeClassic(ctx context.Context, of Asker, g *cluster.GroupState) (ok bool) {
+// describeClassic describes a group of the classic protocol.
+func describeClassic(ctx context.Context, of Asker, g *cluster.GroupState) error {
 	q := &kmsg.DescribeGroupsRequest{Version: 5, Groups: []string{g.ID}}
-	resp, ok := AskOnce[*kmsg.DescribeGroupsResponse](ctx, of, q)
-	if !ok || resp.Groups[0].ErrorCode != 0 {
-		return false
+	resp, err := AskOnce[*kmsg.DescribeGroupsResponse](ctx, of, q)
+	if err != nil {
+		return err
 	}
 	d := resp.Groups[0]
 	g.State = d.State
 	if d.State == cluster.DeadGroup {
-		return true
+		return nil
 	}
 	g.Type = "classic"
 	g.ProtocolType = d.ProtocolType
@@ -55,7 +58,7 @@ func describeClassic(ctx context.Context, of Asker, g *cluster.GroupState) (ok b
 			Assigned: assigned(m.MemberAssignment),
 		})
 	}
-	return true
+	return nil
 }
 
 // assigned decodes the assignment of a classic consumer. Other clients use formats of
@@ -72,18 +75,14 @@ func assigned(encoded []byte) map[string][]int32 {
 	return out
 }
 
-// describeConsumer describes a group of the new protocol. The state stays [cluster.DeadGroup] for an
-// unknown group; ok is false if the coordinator did not answer.
-func describeConsumer(ctx context.Context, of Asker, g *cluster.GroupState) (ok bool) {
+// describeConsumer describes a group of the new protocol. The state stays [cluster.DeadGroup] for an unknown group.
+func describeConsumer(ctx context.Context, of Asker, g *cluster.GroupState) error {
 	q := &kmsg.ConsumerGroupDescribeRequest{Groups: []string{g.ID}}
-	resp, ok := AskOnce[*kmsg.ConsumerGroupDescribeResponse](ctx, of, q)
-	if !ok || len(resp.Groups) == 0 {
-		return false
+	resp, err := AskOnce[*kmsg.ConsumerGroupDescribeResponse](ctx, of, q)
+	if err != nil {
+		return unlessNoGroup(err)
 	}
 	d := resp.Groups[0]
-	if d.ErrorCode != 0 {
-		return meansNoGroup(d.ErrorCode)
-	}
 	g.Type = "consumer"
 	g.State = d.State
 	g.Protocol = d.AssignorName
@@ -94,12 +93,15 @@ func describeConsumer(ctx context.Context, of Asker, g *cluster.GroupState) (ok 
 			Assigned: byTopic(m.Assignment.TopicPartitions),
 		})
 	}
-	return true
+	return nil
 }
 
-// meansNoGroup reports whether an error code says that the group is unknown, or that the cluster has no groups of this type.
-func meansNoGroup(code int16) bool {
-	return code == kerr.GroupIDNotFound.Code || code == kerr.UnsupportedVersion.Code
+// unlessNoGroup returns nil for an error that says that the group is unknown, or that the cluster has no groups of this type.
+func unlessNoGroup(err error) error {
+	if errors.Is(err, kerr.GroupIDNotFound) || errors.Is(err, kerr.UnsupportedVersion) {
+		return nil
+	}
+	return err
 }
 
 // byTopic converts the assignment of a member of a consumer group or a share group.
@@ -113,16 +115,13 @@ func byTopic[T kmsg.AssignmentTopicPartition | kmsg.ShareGroupDescribeResponseGr
 }
 
 // describeShare describes a share group, as [describeConsumer] does a consumer group.
-func describeShare(ctx context.Context, of Asker, g *cluster.GroupState) (ok bool) {
+func describeShare(ctx context.Context, of Asker, g *cluster.GroupState) error {
 	q := &kmsg.ShareGroupDescribeRequest{Version: 1, GroupIDs: []string{g.ID}}
-	resp, ok := AskOnce[*kmsg.ShareGroupDescribeResponse](ctx, of, q)
-	if !ok || len(resp.Groups) == 0 {
-		return false
+	resp, err := AskOnce[*kmsg.ShareGroupDescribeResponse](ctx, of, q)
+	if err != nil {
+		return unlessNoGroup(err)
 	}
 	d := resp.Groups[0]
-	if d.ErrorCode != 0 {
-		return meansNoGroup(d.ErrorCode)
-	}
 	g.Type = "share"
 	g.State = d.GroupState
 	g.Protocol = d.Assignor
@@ -132,20 +131,17 @@ func describeShare(ctx context.Context, of Asker, g *cluster.GroupState) (ok boo
 			ID: m.MemberID, ClientID: m.ClientID, Host: m.ClientHost, Epoch: m.MemberEpoch, Assigned: byTopic(m.Assignment.TopicPartitions),
 		})
 	}
-	return true
+	return nil
 }
 
 // describeStreams describes a group of Kafka Streams, as [describeConsumer] does a consumer group.
-func describeStreams(ctx context.Context, of Asker, g *cluster.GroupState) (ok bool) {
+func describeStreams(ctx context.Context, of Asker, g *cluster.GroupState) error {
 	q := &kmsg.StreamsGroupDescribeRequest{Version: 1, Groups: []string{g.ID}}
-	resp, ok := AskOnce[*kmsg.StreamsGroupDescribeResponse](ctx, of, q)
-	if !ok || len(resp.Groups) == 0 {
-		return false
+	resp, err := AskOnce[*kmsg.StreamsGroupDescribeResponse](ctx, of, q)
+	if err != nil {
+		return unlessNoGroup(err)
 	}
 	d := resp.Groups[0]
-	if d.ErrorCode != 0 {
-		return meansNoGroup(d.ErrorCode)
-	}
 	g.Type = "streams"
 	g.State = d.State
 	g.Protocol = deref(d.AssignorName)
@@ -169,32 +165,30 @@ func describeStreams(ctx context.Context, of Asker, g *cluster.GroupState) (ok b
 		}
 		g.Members = append(g.Members, member)
 	}
-	return true
+	return nil
 }
 
-// CommittedOffsets asks a group's coordinator for its offsets; ok is false if the coordinator has gone meanwhile.
-func CommittedOffsets(ctx context.Context, of Asker, group string) (offsets []cluster.GroupOffset, ok bool) {
+// CommittedOffsets asks a group's coordinator for its offsets.
+func CommittedOffsets(ctx context.Context, of Asker, group string) (offsets []cluster.GroupOffset, err error) {
 	q := &kmsg.OffsetFetchRequest{Version: 8, Groups: []kmsg.OffsetFetchRequestGroup{{Group: group, MemberEpoch: -1}}}
-	resp, ok := AskOnce[*kmsg.OffsetFetchResponse](ctx, of, q)
-	if !ok || len(resp.Groups) == 0 {
-		return nil, ok
+	resp, err := AskOnce[*kmsg.OffsetFetchResponse](ctx, of, q)
+	if errors.Is(err, kerr.GroupIDNotFound) {
+		return nil, nil // A share group has none.
 	}
-	if code := resp.Groups[0].ErrorCode; code != 0 {
-		return nil, !kerr.IsRetriable(kerr.ErrorForCode(code))
+	if err != nil {
+		return nil, err
 	}
 	for _, t := range resp.Groups[0].Topics {
 		for _, p := range t.Partitions {
-			if p.ErrorCode == 0 {
-				offsets = append(offsets, cluster.GroupOffset{
-					Topic: t.Topic, Partition: p.Partition, Offset: p.Offset, LeaderEpoch: p.LeaderEpoch, Metadata: deref(p.Metadata),
-				})
-			}
+			offsets = append(offsets, cluster.GroupOffset{
+				Topic: t.Topic, Partition: p.Partition, Offset: p.Offset, LeaderEpoch: p.LeaderEpoch, Metadata: deref(p.Metadata),
+			})
 		}
 	}
 	slices.SortFunc(offsets, func(a, b cluster.GroupOffset) int {
 		return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
 	})
-	return offsets, true
+	return offsets, nil
 }
 
 func deref(s *string) string { return *cmp.Or(s, new("")) }

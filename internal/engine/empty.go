@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -31,23 +32,25 @@ func EmptyTopic(ctx context.Context, c cluster.Cluster, topic string) (err error
 		}
 		defer func() { err = errors.Join(err, setPolicy(ctx, c, topic, "compact")) }()
 	}
-	code := func(r *kmsg.DeleteRecordsResponse) int16 {
-		code := r.Topics[0].Partitions[0].ErrorCode
-		if compacted && code == kerr.PolicyViolation.Code {
-			return kerr.LeaderNotAvailable.Code // ask again: the leader does not know the new policy yet
-		}
-		return code
-	}
 	timeoutMs := int32(stage.Patience.Milliseconds())
 	for partition := range int32(partitions) {
 		q := &kmsg.DeleteRecordsRequest{Version: 2, TimeoutMillis: timeoutMs, Topics: []kmsg.DeleteRecordsRequestTopic{{
 			Topic: topic, Partitions: []kmsg.DeleteRecordsRequestTopicPartition{{Partition: partition, Offset: -1}}, // the high watermark
 		}}}
-		if _, err := Ask(ctx, c, FindLeader(ctx, c, topic, partition), q, code); err != nil {
+		if err := deleteRecords(ctx, c, FindLeader(ctx, c, topic, partition), q, compacted); err != nil {
 			return fmt.Errorf("partition %d: %w", partition, err)
 		}
 	}
 	return nil
+}
+
+// deleteRecords sends q to the leader. If the topic has a new policy, the leader may not know that yet.
+func deleteRecords(ctx context.Context, c cluster.Cluster, leader func() (cluster.Node, error), q kmsg.Request, hasNewPolicy bool) (err error) {
+	timeout := c.Wait("the leader to allow the deletion", func() bool {
+		_, err = Ask[*kmsg.DeleteRecordsResponse](ctx, c, leader, q)
+		return !hasNewPolicy || !errors.Is(err, kerr.PolicyViolation)
+	})
+	return cmp.Or(err, timeout)
 }
 
 func setPolicy(ctx context.Context, c cluster.Cluster, topic, policy string) error {
@@ -55,10 +58,7 @@ func setPolicy(ctx context.Context, c cluster.Cluster, topic, policy string) err
 		ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: topic,
 		Configs: []kmsg.IncrementalAlterConfigsRequestResourceConfig{{Name: cleanupPolicy, Op: kmsg.IncrementalAlterConfigOpSet, Value: &policy}},
 	}}}
-	_, err := Ask(ctx, c, FindLeader(ctx, c, topic, 0), q, func(r *kmsg.IncrementalAlterConfigsResponse) int16 {
-		return r.Resources[0].ErrorCode
-	})
-	if err != nil {
+	if _, err := Ask[*kmsg.IncrementalAlterConfigsResponse](ctx, c, FindLeader(ctx, c, topic, 0), q); err != nil {
 		return fmt.Errorf("set %s=%s: %w", cleanupPolicy, policy, err)
 	}
 	return nil
@@ -87,7 +87,8 @@ func settledPartitions(ctx context.Context, c cluster.Cluster, topic string) (in
 // awaitHighWatermark waits until Kafka's rules allow deleting all records that a partition has now.
 func awaitHighWatermark(ctx context.Context, stage *Stage, topic string, partition int32) error {
 	end := int64(math.MaxInt64)
-	return stage.Until(ctx, fmt.Sprintf("the replication of partition %d", partition), func() error {
+	what := fmt.Sprintf("the replication of partition %d", partition)
+	err := stage.watchUnlessFinal(ctx, what, stage.unlessOutside(byChanges), func() error {
 		l, err := stage.LeaderLog(ctx, topic, partition)
 		if err != nil {
 			return err
@@ -99,4 +100,5 @@ func awaitHighWatermark(ctx context.Context, stage *Stage, topic string, partiti
 		}
 		return nil
 	})
+	return stage.WithState(err)
 }

@@ -77,7 +77,7 @@ type Engine interface {
 	// FinishReplication waits until the records that have just been sent to some topics are below their high watermarks,
 	// unless a fault holds them back. Without [SeeInside] it does nothing. With it, it fails for an unknown topic.
 	FinishReplication(topics ...string) error
-	// LeaderLog returns the log of the replica that leads a partition now. [cluster.ErrUnknownTopic] ends a
+	// LeaderLog returns the log of the replica that leads a partition now. An error that [IsFinal] ends a
 	// reading. After any other error, the reading calls it again.
 	LeaderLog(ctx context.Context, topic string, partition int32) (LeaderLog, error)
 	// MarkersWritten returns an error while a transaction has ended, but may lack its marker in a partition.

@@ -1,7 +1,6 @@
 package engine
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -99,24 +98,11 @@ func (r reader) partitions(ctx context.Context) ([]int32, error) {
 
 // awaitPartitions is like [reader.partitions], but waits until a broker responds.
 func (r reader) awaitPartitions(ctx context.Context) (partitions []int32, err error) {
-	err = r.awaitKnown(ctx, "a broker that knows the partitions of "+r.Topic, func() (err error) {
+	err = r.stage.watchUnlessFinal(ctx, "a broker that knows the partitions of "+r.Topic, r.stage.unlessOutside(byPolling), func() (err error) {
 		partitions, err = r.partitions(ctx)
 		return err
 	})
 	return partitions, err
-}
-
-// awaitKnown waits until check returns nil. It fails at once if the topic is unknown.
-func (r reader) awaitKnown(ctx context.Context, what string, check func() error) error {
-	var err error
-	unfinished := r.stage.watch(ctx, what, r.stage.unlessOutside(byPolling), func() error {
-		err = check()
-		if errors.Is(err, cluster.ErrUnknownTopic) {
-			return nil
-		}
-		return err
-	})
-	return cmp.Or(unfinished, err)
 }
 
 // visibleEnd returns the offset up to which a consumer can read.
@@ -158,7 +144,7 @@ func (r reader) findUnread(ctx context.Context) (*unread, error) {
 // awaitReadable waits for a leader that shows all that producers were told is committed.
 func (r reader) awaitReadable(ctx context.Context, partition int32) (leader LeaderLog, err error) {
 	what := LeaderOf(r.Topic, partition) + " with its high watermark, and the markers of ended transactions"
-	err = r.awaitKnown(ctx, what, func() (err error) {
+	err = r.stage.watchUnlessFinal(ctx, what, r.stage.unlessOutside(byPolling), func() (err error) {
 		leader, err = r.readable(ctx, partition)
 		return err
 	})
@@ -212,7 +198,7 @@ func (r reader) mostUnread(ctx context.Context, partitions []int32) (*unread, er
 	var largestLag int64
 	for _, p := range partitions {
 		leader, err := r.stage.LeaderLog(ctx, r.Topic, p)
-		if errors.Is(err, cluster.ErrUnknownTopic) {
+		if IsFinal(err) {
 			return nil, err
 		}
 		if err != nil {

@@ -4,8 +4,6 @@ import (
 	"context"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
-
-	"github.com/minikafka/minikafka/internal/base/errorcode"
 )
 
 // Subscriptions asks a coordinator for the topics to which the members of a group subscribe by name, by their ids.
@@ -20,29 +18,25 @@ func (s *Stage) Subscriptions(ctx context.Context, coordinator int32, group, gro
 		q = &kmsg.ShareGroupDescribeRequest{Version: 1, GroupIDs: ids}
 	}
 	topics := map[string][]string{}
-	resp, err := s.Ask(ctx, coordinator, q)
+	resp, err := AskOnce[kmsg.Response](ctx, s.Asker(coordinator), q)
 	if err != nil {
 		return nil, err
 	}
-	var code int16
 	switch resp := resp.(type) {
 	case *kmsg.DescribeGroupsResponse:
-		code = resp.Groups[0].ErrorCode
 		for _, m := range resp.Groups[0].Members {
 			topics[m.MemberID] = classicTopics(m.ProtocolMetadata)
 		}
 	case *kmsg.ConsumerGroupDescribeResponse:
-		code = resp.Groups[0].ErrorCode
 		for _, m := range resp.Groups[0].Members {
 			topics[m.MemberID] = m.SubscribedTopics
 		}
 	case *kmsg.ShareGroupDescribeResponse:
-		code = resp.Groups[0].ErrorCode
 		for _, m := range resp.Groups[0].Members {
 			topics[m.MemberID] = m.SubscribedTopicNames
 		}
 	}
-	return topics, errorcode.Err(code)
+	return topics, nil
 }
 
 // classicTopics reads a subscription as version 0, as Kafka's coordinator does. kafka-go names version 1, but leaves out its fields.

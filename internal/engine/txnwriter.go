@@ -1,15 +1,11 @@
 package engine
 
 import (
-	"cmp"
 	"context"
-	"errors"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/minikafka/minikafka/internal/base/errorcode"
 	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/server/cluster"
 )
@@ -32,10 +28,12 @@ type TxnWriter struct {
 func NewTxnWriter(ctx context.Context, c cluster.Cluster, transactionalID, topic string) (*TxnWriter, error) {
 	w := &TxnWriter{ctx: ctx, cluster: c, id: transactionalID, topic: topic, sequences: map[int32]int32{}}
 	q := &kmsg.InitProducerIDRequest{Version: 1, TransactionalID: &w.id, TransactionTimeoutMillis: transactionTimeoutMs, ProducerID: -1, ProducerEpoch: -1}
-	return w, askInTransaction(w, w.coordinator, q, func(r *kmsg.InitProducerIDResponse) int16 {
-		w.producerID, w.epoch = r.ProducerID, r.ProducerEpoch
-		return r.ErrorCode
-	})
+	resp, err := Ask[*kmsg.InitProducerIDResponse](ctx, c, w.coordinator, q)
+	if err != nil {
+		return nil, err
+	}
+	w.producerID, w.epoch = resp.ProducerID, resp.ProducerEpoch
+	return w, nil
 }
 
 // Write adds a record to the open transaction, or begins one with it.
@@ -44,7 +42,7 @@ func (w *TxnWriter) Write(partition int32, r cluster.Record) error {
 		Version: 1, TransactionalID: w.id, ProducerID: w.producerID, ProducerEpoch: w.epoch,
 		Topics: []kmsg.AddPartitionsToTxnRequestTopic{{Topic: w.topic, Partitions: []int32{partition}}},
 	}
-	if err := askInTransaction(w, w.coordinator, add, func(r *kmsg.AddPartitionsToTxnResponse) int16 { return r.Topics[0].Partitions[0].ErrorCode }); err != nil {
+	if _, err := Ask[*kmsg.AddPartitionsToTxnResponse](w.ctx, w.cluster, w.coordinator, add); err != nil {
 		return err
 	}
 	record := log.Record{Timestamp: time.Now().UnixMilli(), Key: r.Key, Value: r.Value}
@@ -62,7 +60,8 @@ func (w *TxnWriter) Write(partition int32, r cluster.Record) error {
 		Topics: []kmsg.ProduceRequestTopic{{Topic: w.topic, Partitions: []kmsg.ProduceRequestTopicPartition{{Partition: partition, Records: batch}}}},
 	}
 	leader := func() (cluster.Node, error) { return w.cluster.WaitLeaderContext(w.ctx, w.topic, partition) }
-	return askInTransaction(w, leader, write, func(r *kmsg.ProduceResponse) int16 { return r.Topics[0].Partitions[0].ErrorCode })
+	_, err = Ask[*kmsg.ProduceResponse](w.ctx, w.cluster, leader, write) // The sequence number prevents a second copy.
+	return err
 }
 
 // Commit commits the open transaction.
@@ -73,27 +72,10 @@ func (w *TxnWriter) Abort() error { return w.end(false) }
 
 func (w *TxnWriter) end(commit bool) error {
 	q := &kmsg.EndTxnRequest{Version: 1, TransactionalID: w.id, ProducerID: w.producerID, ProducerEpoch: w.epoch, Commit: commit}
-	return askInTransaction(w, w.coordinator, q, func(r *kmsg.EndTxnResponse) int16 { return r.ErrorCode })
+	_, err := Ask[*kmsg.EndTxnResponse](w.ctx, w.cluster, w.coordinator, q)
+	return err
 }
 
 func (w *TxnWriter) coordinator() (cluster.Node, error) {
 	return w.cluster.TransactionCoordinator(w.id)
-}
-
-// askInTransaction sends a request to the broker that find returns. It repeats the request while its error is retriable, as that of a
-// coordinator is that still loads its state.
-func askInTransaction[R kmsg.Response](w *TxnWriter, find func() (cluster.Node, error), q kmsg.Request, errorCode func(R) int16) (err error) {
-	timeout := w.cluster.Wait("a response to "+kmsg.NameForKey(q.Key()), func() bool {
-		var broker cluster.Node
-		var response kmsg.Response
-		if broker, err = find(); err != nil {
-			return true
-		}
-		if response, err = Of(w.cluster).Ask(w.ctx, broker.ID(), q); err == nil {
-			err = errorcode.Err(errorCode(response.(R)))
-		}
-		again := kerr.IsRetriable(err) || errors.Is(err, kerr.ConcurrentTransactions)
-		return !again || w.ctx.Err() != nil
-	})
-	return cmp.Or(err, timeout)
 }

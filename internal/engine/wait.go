@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -69,10 +70,22 @@ func (s *Stage) Until(ctx context.Context, what string, check func() error) erro
 	return s.WithState(s.watch(ctx, what, s.unlessOutside(byChanges), check))
 }
 
-// AskUntil is like [Stage.Until] for a check that sends requests. Its timeout does not show the state of the
-// cluster: callers add that with [Stage.WithState] if the error reaches the user.
+// AskUntil is like [Stage.Until] for a check that sends requests, but returns an error that [IsFinal] at once. Its timeout
+// does not show the state of the cluster: callers add that with [Stage.WithState] if the error reaches the user.
 func (s *Stage) AskUntil(ctx context.Context, what string, ask func() error) error {
-	return s.watch(ctx, what, byRequests, ask)
+	return s.watchUnlessFinal(ctx, what, byRequests, ask)
+}
+
+// watchUnlessFinal is like [Stage.watch], but returns an error that [IsFinal] at once.
+func (s *Stage) watchUnlessFinal(ctx context.Context, what string, wake waking, check func() error) (err error) {
+	unfinished := s.watch(ctx, what, wake, func() error {
+		err = check()
+		if IsFinal(err) {
+			return nil
+		}
+		return err
+	})
+	return cmp.Or(unfinished, err)
 }
 
 // unfinished returns the error of a wait that has ended without success: [cluster.ErrClosed] if the cluster

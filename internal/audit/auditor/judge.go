@@ -36,6 +36,12 @@ type Files interface {
 	Copies(id log.PartitionID) ([]Copy, error)
 }
 
+// remoteLogs are the [Logs] of a cluster that may refuse to describe a topic.
+type remoteLogs interface {
+	// HasUnseen reports whether a topic may have partitions that the ledger has not heard of.
+	HasUnseen(topic string) bool
+}
+
 // Copy is a replica of a partition.
 type Copy struct {
 	Stopped bool // its broker
@@ -137,6 +143,9 @@ func (s *snapshot) report(expected []Expectation) *audit.Report {
 	topicsOf := func(x Expectation) []*evidence {
 		// This entry has no partitions. It gives the rules a topic to report on, even if none of that name exists.
 		none := &evidence{name: x.Topic, report: d, seed: l.seed, closed: s.closed[x.Topic].After(x.start.at), clientEvidence: s.clients}
+		if logs, mayFail := s.logs.(remoteLogs); mayFail && logs.HasUnseen(x.Topic) {
+			none.closed = true
+		}
 		return append([]*evidence{none}, named[x.Topic]...)
 	}
 	for _, x := range lists.ByKey(sums) {

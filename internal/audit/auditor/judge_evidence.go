@@ -28,7 +28,7 @@ type evidence struct {
 	// attempts are those in the journal, in the order of their responses. They are complete only for the rules that each
 	// settlement applies too. Any other rule calls [evidence.remembered] or [evidence.read].
 	attempts    []*resolvedAttempt
-	closed      bool  // it stands for deleted topics whose records are forgotten
+	closed      bool  // it stands for deleted topics whose records are forgotten, or for one that cannot be read
 	texts       int   // how many records have one
 	outside     bool  // see [Ledger.Outside]
 	extraCopies int64 // copies of messages beyond their first

@@ -1,13 +1,6 @@
 package fetched
 
-import (
-	"cmp"
-
-	"github.com/twmb/franz-go/pkg/kerr"
-	"github.com/twmb/franz-go/pkg/kmsg"
-
-	"github.com/minikafka/minikafka/internal/base/errorcode"
-)
+import "github.com/twmb/franz-go/pkg/kmsg"
 
 // The replica ids of those who are not followers.
 const (
@@ -38,16 +31,6 @@ func Request(topic string, partition int32, offset int64) *kmsg.FetchRequest {
 	return q
 }
 
-// Partition returns the partition in the response to a [Request], or the error code of the response or the partition.
-// A broker that throttles leaves the partition out.
-func Partition(r *kmsg.FetchResponse) (_ *kmsg.FetchResponseTopicPartition, errorCode int16) {
-	if r.ErrorCode != 0 || len(r.Topics) == 0 || len(r.Topics[0].Partitions) == 0 {
-		return nil, cmp.Or(r.ErrorCode, kerr.ThrottlingQuotaExceeded.Code)
-	}
-	p := &r.Topics[0].Partitions[0]
-	return p, p.ErrorCode
-}
-
 // OffsetRequest returns a ListOffsets for one partition.
 func OffsetRequest(replica int32, topic string, partition int32, timeMs int64) *kmsg.ListOffsetsRequest {
 	q := kmsg.NewPtrListOffsetsRequest()
@@ -67,10 +50,4 @@ func AddPartition(q *kmsg.ListOffsetsRequest, topic string, partition int32, tim
 	t := &q.Topics[len(q.Topics)-1]
 	t.Partitions = append(t.Partitions, p)
 	return &t.Partitions[len(t.Partitions)-1]
-}
-
-// Offset returns the offset in the response to an [OffsetRequest].
-func Offset(r *kmsg.ListOffsetsResponse) (int64, error) {
-	p := &r.Topics[0].Partitions[0]
-	return p.Offset, errorcode.Err(p.ErrorCode)
 }

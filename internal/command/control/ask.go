@@ -15,23 +15,18 @@ import (
 func (e *Executor) OffsetAt(ctx context.Context, topic string, partition int32, timeMs int64) (int64, error) {
 	q := fetched.OffsetRequest(fetched.Consumer, topic, partition, timeMs)
 	q.Version = 4
-	resp, err := engine.Ask(ctx, e.cluster, engine.FindLeader(ctx, e.cluster, topic, partition), q, func(r *kmsg.ListOffsetsResponse) int16 {
-		return r.Topics[0].Partitions[0].ErrorCode
-	})
+	resp, err := engine.Ask[*kmsg.ListOffsetsResponse](ctx, e.cluster, engine.FindLeader(ctx, e.cluster, topic, partition), q)
 	if err != nil {
 		return -1, err
 	}
-	return fetched.Offset(resp)
+	return resp.Topics[0].Partitions[0].Offset, nil
 }
 
 // fetch returns the batches from an offset on, also those of aborted transactions and their markers. It does not wait
 // for records.
 func (e *Executor) fetch(ctx context.Context, topic string, partition int32, offset int64) ([]byte, error) {
 	q := fetched.Request(topic, partition, offset)
-	resp, err := engine.Ask(ctx, e.cluster, engine.FindLeader(ctx, e.cluster, topic, partition), q, func(r *kmsg.FetchResponse) int16 {
-		_, code := fetched.Partition(r)
-		return code
-	})
+	resp, err := engine.Ask[*kmsg.FetchResponse](ctx, e.cluster, engine.FindLeader(ctx, e.cluster, topic, partition), q)
 	if err != nil {
 		return nil, err
 	}

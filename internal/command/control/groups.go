@@ -131,9 +131,7 @@ func (e *Executor) setOffset(ctx context.Context, g cluster.GroupState, o groupO
 	q := &kmsg.OffsetCommitRequest{Version: 8, Group: g.ID, Generation: -1, Topics: []kmsg.OffsetCommitRequestTopic{{
 		Topic: o.Topic, Partitions: []kmsg.OffsetCommitRequestTopicPartition{{Partition: o.Partition, Offset: o.Offset, LeaderEpoch: -1}},
 	}}}
-	_, err := engine.Ask(ctx, e.cluster, e.coordinatorOf(g.ID), q, func(r *kmsg.OffsetCommitResponse) int16 {
-		return r.Topics[0].Partitions[0].ErrorCode
-	})
+	_, err := engine.Ask[*kmsg.OffsetCommitResponse](ctx, e.cluster, e.coordinatorOf(g.ID), q)
 	return err
 }
 
@@ -141,12 +139,7 @@ func (e *Executor) setShareOffset(ctx context.Context, group string, o groupOffs
 	q := &kmsg.AlterShareGroupOffsetsRequest{GroupID: group, Topics: []kmsg.AlterShareGroupOffsetsRequestTopic{{
 		Topic: o.Topic, Partitions: []kmsg.AlterShareGroupOffsetsRequestTopicPartition{{Partition: o.Partition, StartOffset: o.Offset}},
 	}}}
-	_, err := engine.Ask(ctx, e.cluster, e.coordinatorOf(group), q, func(r *kmsg.AlterShareGroupOffsetsResponse) int16 {
-		if r.ErrorCode != 0 {
-			return r.ErrorCode
-		}
-		return r.Topics[0].Partitions[0].ErrorCode
-	})
+	_, err := engine.Ask[*kmsg.AlterShareGroupOffsetsResponse](ctx, e.cluster, e.coordinatorOf(group), q)
 	return err
 }
 
@@ -178,8 +171,9 @@ func (e *Executor) deleteGroups(req Request) (string, any, error) {
 		}
 		e.stage.Ledger.ForgetGroup(id)
 		q := &kmsg.DeleteGroupsRequest{Version: 2, Groups: []string{id}}
-		_, err := engine.Ask(req.Context(), e.cluster, e.coordinatorOf(id), q, func(r *kmsg.DeleteGroupsResponse) int16 { return r.Groups[0].ErrorCode })
-		if err != nil {
+		resp, err := engine.Ask[*kmsg.DeleteGroupsResponse](req.Context(), e.cluster, e.coordinatorOf(id), q)
+		isGone := resp != nil && errors.Is(err, kerr.GroupIDNotFound) // A request whose response was lost may have deleted it.
+		if err != nil && !isGone {
 			return "", nil, groupError(id, err)
 		}
 	}

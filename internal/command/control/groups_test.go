@@ -137,7 +137,7 @@ func TestAShareGroupIsReset(t *testing.T) {
 	beat := &kmsg.ShareGroupHeartbeatRequest{Version: 1, GroupID: "workers", MemberID: "m", SubscribedTopicNames: []string{"orders"}}
 	send := func(epoch int32) {
 		beat.MemberEpoch = epoch
-		_, err := engine.Ask(t.Context(), e.cluster, e.coordinatorOf("workers"), beat, func(r *kmsg.ShareGroupHeartbeatResponse) int16 { return r.ErrorCode })
+		_, err := engine.Ask[*kmsg.ShareGroupHeartbeatResponse](t.Context(), e.cluster, e.coordinatorOf("workers"), beat)
 		must(t, err)
 	}
 	send(0)
@@ -145,7 +145,7 @@ func TestAShareGroupIsReset(t *testing.T) {
 	send(-1)
 	script(t, e, "groups reset workers orders --to=1 -> orders/0 at 1")
 	q := &kmsg.DescribeShareGroupOffsetsRequest{Groups: []kmsg.DescribeShareGroupOffsetsRequestGroup{{GroupID: "workers"}}}
-	resp, err := engine.Ask(t.Context(), e.cluster, e.coordinatorOf("workers"), q, func(r *kmsg.DescribeShareGroupOffsetsResponse) int16 { return r.Groups[0].ErrorCode })
+	resp, err := engine.Ask[*kmsg.DescribeShareGroupOffsetsResponse](t.Context(), e.cluster, e.coordinatorOf("workers"), q)
 	if err != nil || resp.Groups[0].Topics[0].Partitions[0].StartOffset != 1 {
 		t.Errorf("%+v, %v", resp, err)
 	}

@@ -56,6 +56,9 @@ func (e *Executor) listIDs(ctx context.Context, what string, list func(*engine.S
 		ids, err = list(e.stage, ctx)
 		return err
 	})
+	if engine.IsFinal(err) {
+		return nil, fmt.Errorf("cannot list the %s: %w", what, err)
+	}
 	if err != nil {
 		return nil, fmt.Errorf("%w: try again when the brokers are back, or name one of the %s", err, what)
 	}

@@ -47,7 +47,11 @@ func (e *Executor) waitGroup(req Request) (string, any, error) {
 			refusal = badRequest("group %q is a share group, which commits no offsets: leave out --caught-up", id)
 			return nil
 		}
-		return check(g)
+		err = check(g)
+		if errors.Is(err, cluster.ErrUnknownTopic) {
+			return errors.New(err.Error()) // The group has yet to notice a deletion, so the error is not final.
+		}
+		return err
 	})
 	return fmt.Sprintf("group %q is %s", id, goal), result{Verb: req.Verb}, errors.Join(refusal, e.stage.WithState(err))
 }

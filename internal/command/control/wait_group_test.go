@@ -71,16 +71,16 @@ func TestCaughtUpChecksATopicThatIsNotAssignedYet(t *testing.T) {
 func waitsForLateTopic(t *testing.T, subscription []byte) {
 	e := newExecutor(t)
 	coordinator := func() (cluster.Node, error) { return e.cluster.Coordinator("readers") }
-	joined, err := engine.Ask(t.Context(), e.cluster, coordinator, &kmsg.JoinGroupRequest{
+	joined, err := engine.Ask[*kmsg.JoinGroupResponse](t.Context(), e.cluster, coordinator, &kmsg.JoinGroupRequest{
 		Version: 3, Group: "readers", SessionTimeoutMillis: 300_000, RebalanceTimeoutMillis: 300_000, ProtocolType: "consumer",
 		Protocols: []kmsg.JoinGroupRequestProtocol{{Name: "range", Metadata: subscription}},
-	}, func(r *kmsg.JoinGroupResponse) int16 { return r.ErrorCode })
+	})
 	must(t, err)
 	assignment := kmsg.ConsumerMemberAssignment{Topics: []kmsg.ConsumerMemberAssignmentTopic{{Topic: "orders", Partitions: []int32{0}}}}
-	_, err = engine.Ask(t.Context(), e.cluster, coordinator, &kmsg.SyncGroupRequest{
+	_, err = engine.Ask[*kmsg.SyncGroupResponse](t.Context(), e.cluster, coordinator, &kmsg.SyncGroupRequest{
 		Group: "readers", Generation: joined.Generation, MemberID: joined.MemberID,
 		GroupAssignment: []kmsg.SyncGroupRequestGroupAssignment{{MemberID: joined.MemberID, MemberAssignment: assignment.AppendTo(nil)}},
-	}, func(r *kmsg.SyncGroupResponse) int16 { return r.ErrorCode })
+	})
 	must(t, err)
 	const caughtUp = "wait group readers --caught-up=true"
 	script(t, e, caughtUp+" -> is caught up", "topics create late")

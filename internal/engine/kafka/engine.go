@@ -74,18 +74,7 @@ func (c *Cluster) Reassign(topic string, partition int32, replicas []int32) erro
 	q.Topics = []kmsg.AlterPartitionAssignmentsRequestTopic{{
 		Topic: topic, Partitions: []kmsg.AlterPartitionAssignmentsRequestTopicPartition{{Partition: partition, Replicas: replicas}},
 	}}
-	resp, err := c.Ask(ctx, proxy.AnyBroker, q)
-	if err != nil {
-		return err
-	}
-	r := resp.(*kmsg.AlterPartitionAssignmentsResponse)
-	err = kerr.ErrorForCode(r.ErrorCode)
-	for _, t := range r.Topics {
-		for _, p := range t.Partitions {
-			err = errors.Join(err, kerr.ErrorForCode(p.ErrorCode))
-		}
-	}
-	return err
+	return c.Await(ctx, "the controller", func(ctx context.Context) error { return engine.OfTopic(topic, c.askController(ctx, q)) })
 }
 
 // electOnlyReplica lets the only replica of a partition lead again after its crash. If the partition once had more replicas,

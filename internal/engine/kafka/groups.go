@@ -1,10 +1,10 @@
 package kafka
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -17,81 +17,140 @@ import (
 	"github.com/minikafka/minikafka/server/cluster"
 )
 
-// The types of coordinators.
-const (
-	ofGroups       int8 = 0
-	ofTransactions int8 = 1
-)
+// coordinated is what coordinators keep: groups or transactions. S is the state of one.
+type coordinated[S any] struct {
+	*Cluster
+	name     string // of a key
+	keyType  int8
+	topic    string
+	list     func(ctx context.Context, of engine.Asker) ([]string, error)
+	describe func(ctx context.Context, of engine.Asker, coordinator int32, key string) (S, error)
+}
 
-// coordinator asks for the coordinator of a group or transactional id. Kafka creates its topic.
-func (c *Cluster) coordinator(ctx context.Context, of int8, key string) (int32, error) {
-	q := &kmsg.FindCoordinatorRequest{CoordinatorType: of, CoordinatorKey: key, CoordinatorKeys: []string{key}}
-	resp, err := c.Ask(ctx, proxy.AnyBroker, q)
+func (c *Cluster) groups() coordinated[cluster.GroupState] {
+	return coordinated[cluster.GroupState]{
+		Cluster: c, name: "group", keyType: 0, topic: "__consumer_offsets", describe: engine.DescribeGroup,
+		list: func(ctx context.Context, of engine.Asker) ([]string, error) {
+			return engine.ListGroups(ctx, of, kmsg.ListGroupsRequest{})
+		},
+	}
+}
+
+// transactions lists only those in some states, if any are given.
+func (c *Cluster) transactions(states ...string) coordinated[cluster.TransactionState] {
+	return coordinated[cluster.TransactionState]{
+		Cluster: c, name: "transactional id", keyType: 1, topic: "__transaction_state",
+		list: func(ctx context.Context, of engine.Asker) ([]string, error) {
+			return engine.ListTransactions(ctx, of, states...)
+		},
+		describe: func(ctx context.Context, of engine.Asker, coordinator int32, id string) (cluster.TransactionState, error) {
+			return engine.DescribeTransaction(ctx, of, coordinator, id, c.leaderOf(ctx))
+		},
+	}
+}
+
+// find asks for the coordinator of a key. Kafka creates its topic.
+func (c coordinated[S]) find(ctx context.Context, key string) (int32, error) {
+	q := &kmsg.FindCoordinatorRequest{CoordinatorType: c.keyType, CoordinatorKeys: []string{key}}
+	resp, err := engine.AskOnce[*kmsg.FindCoordinatorResponse](ctx, c.Asker(proxy.AnyBroker), q)
 	if err != nil {
 		return -1, err
 	}
-	r := resp.(*kmsg.FindCoordinatorResponse)
-	if len(r.Coordinators) > 0 {
-		return r.Coordinators[0].NodeID, kerr.ErrorForCode(r.Coordinators[0].ErrorCode)
-	}
-	return r.NodeID, kerr.ErrorForCode(r.ErrorCode)
+	return resp.Coordinators[0].NodeID, nil
 }
 
-// Coordinator implements [cluster.Cluster].
-func (c *Cluster) Coordinator(group string) (cluster.Node, error) {
-	return c.waitCoordinator("a coordinator of group "+group, ofGroups, group, func(ctx context.Context, ask engine.Asker) string {
-		return engine.DescribeGroup(ctx, ask, 0, group).State
-	})
-}
-
-// TransactionCoordinator implements [cluster.Cluster].
-func (c *Cluster) TransactionCoordinator(id string) (cluster.Node, error) {
-	return c.waitCoordinator("a coordinator of transactional id "+id, ofTransactions, id, func(ctx context.Context, ask engine.Asker) string {
-		return engine.DescribeTransaction(ctx, ask, 0, id, c.leaderOf(ctx)).State
-	})
-}
-
-// waitCoordinator waits for a coordinator that has loaded its state, which is empty before.
-func (c *Cluster) waitCoordinator(what string, of int8, key string, state func(context.Context, engine.Asker) string) (cluster.Node, error) {
+// awaitCoordinator waits for a coordinator that has loaded its state, if its version can show that.
+func (c coordinated[S]) awaitCoordinator(key string) (cluster.Node, error) {
 	ctx, cancel := c.deadline()
 	defer cancel()
-	return c.awaitNode(ctx, what, func(ctx context.Context) (name, error) {
-		id, err := c.coordinator(ctx, of, key)
-		if err == nil && state(ctx, c.asker(id)) == "" {
-			err = fmt.Errorf("broker %d does not coordinate it yet", id)
+	return c.awaitNode(ctx, "a coordinator of "+c.name+" "+key, func(ctx context.Context) (name, error) {
+		id, err := c.find(ctx, key)
+		if err != nil {
+			return name{}, err
 		}
-		return name{id: id}, err
+		if _, err := c.describe(ctx, c.Asker(id), id, key); err != nil && !errors.Is(err, kerr.UnsupportedVersion) {
+			return name{}, fmt.Errorf("broker %d does not coordinate it: %w", id, err)
+		}
+		return name{id: id}, nil
 	})
 }
 
-// asker asks one broker.
-func (c *Cluster) asker(broker int32) engine.Asker {
-	return func(ctx context.Context, q kmsg.Request) (kmsg.Response, error) { return c.Ask(ctx, broker, q) }
+// one describes a key. It retries while the coordinator loads or moves. If that is down, the state is "".
+func (c coordinated[S]) one(ctx context.Context, key string) (state S, err error) {
+	_, err = c.Metadata(ctx, c.topic)
+	if errors.Is(err, cluster.ErrUnknownTopic) {
+		return c.describe(ctx, nil, -1, key) // and the question creates no topic
+	}
+	err = c.Retry(ctx, "the coordinator of "+c.name+" "+key, func(ctx context.Context) error {
+		id, err := c.find(ctx, key)
+		if err == nil {
+			state, err = c.describe(ctx, c.Asker(id), id, key)
+		} else {
+			state, _ = c.describe(ctx, failing(errNoLeader), id, key)
+		}
+		if errors.Is(err, kerr.CoordinatorNotAvailable) {
+			if _, down := c.Coordinators(ctx, c.topic); errors.Is(down, errNoLeader) {
+				return nil
+			}
+		}
+		return err
+	})
+	if err != nil && !errors.Is(err, proxy.ErrUnreachable) {
+		return state, fmt.Errorf("minikafka: describe %s %s: %w", c.name, key, err)
+	}
+	return state, nil
 }
 
-// askCoordinator returns how to ask the coordinator of a key, and its id or -1. The Asker is nil if the
-// internal topic does not exist, and fails if no coordinator is found.
-func (c *Cluster) askCoordinator(ctx context.Context, topic string, of int8, key string) (engine.Asker, int32) {
-	if _, err := c.described(ctx, topic); errors.Is(err, cluster.ErrUnknownTopic) {
-		return nil, -1 // and the question creates no topic
-	}
-	broker, err := c.coordinator(ctx, of, key)
+// all describes the keys of all running brokers, sorted by key.
+func (c coordinated[S]) all(ctx context.Context) ([]S, error) {
+	brokers, err := c.running(ctx)
 	if err != nil {
-		return func(context.Context, kmsg.Request) (kmsg.Response, error) { return nil, err }, -1
+		return nil, err
 	}
-	return c.asker(broker), broker
+	states := map[string]S{}
+	for _, broker := range brokers {
+		var keys []string
+		err := c.Retry(ctx, fmt.Sprintf("broker %d to list each %s", broker, c.name), func(ctx context.Context) (err error) {
+			keys, err = c.list(ctx, c.Asker(broker))
+			return err
+		})
+		if err != nil {
+			return nil, err
+		}
+		for _, key := range keys {
+			if states[key], err = c.describe(ctx, c.Asker(broker), broker, key); err != nil {
+				states[key], err = c.one(ctx, key)
+			}
+			if err != nil {
+				return nil, err
+			}
+		}
+	}
+	sorted := []S{}
+	for _, key := range slices.Sorted(maps.Keys(states)) {
+		sorted = append(sorted, states[key])
+	}
+	return sorted, nil
 }
+
+// failing stands for a broker that could not be found.
+func failing(err error) engine.Asker {
+	return func(context.Context, kmsg.Request) (kmsg.Response, error) { return nil, err }
+}
+
+var errNoLeader = errors.New("has no running leader")
 
 // Coordinators returns all running brokers, because a cluster may hide its internal topics from the proxy's user.
 func (c *Cluster) Coordinators(ctx context.Context, topic string) ([]int32, error) {
 	m, err := c.Metadata(ctx, topic)
-	if err != nil {
+	isHidden := errors.Is(err, cluster.ErrUnknownTopic) || errors.Is(err, kerr.TopicAuthorizationFailed)
+	if m == nil || (err != nil && !isHidden) {
 		return nil, err
 	}
 	running := lists.Map(m.Brokers, func(b kmsg.MetadataResponseBroker) int32 { return b.NodeID })
 	for _, p := range m.Topics[0].Partitions {
 		if !slices.Contains(running, p.Leader) {
-			return running, fmt.Errorf("%s/%d has no running leader", topic, p.Partition)
+			return running, fmt.Errorf("%s/%d %w", topic, p.Partition, errNoLeader)
 		}
 	}
 	return running, nil
@@ -100,71 +159,64 @@ func (c *Cluster) Coordinators(ctx context.Context, topic string) ([]int32, erro
 // leaderOf finds the leaders of partitions.
 func (c *Cluster) leaderOf(ctx context.Context) func(string, int32) engine.Asker {
 	return func(topic string, partition int32) engine.Asker {
-		id, err := c.Proxy.WaitLeader(ctx, topic, partition)
-		if err != nil {
+		m, err := c.describedPartition(ctx, topic, partition)
+		if errors.Is(err, cluster.ErrUnknownTopic) {
 			return nil
 		}
-		return c.asker(id)
+		if err != nil {
+			return failing(err)
+		}
+		if leader := m.Topics[0].Partitions[0].Leader; leader >= 0 {
+			return c.Asker(leader)
+		}
+		return nil
 	}
+}
+
+// Coordinator implements [cluster.Cluster].
+func (c *Cluster) Coordinator(group string) (cluster.Node, error) {
+	return c.groups().awaitCoordinator(group)
+}
+
+// TransactionCoordinator implements [cluster.Cluster].
+func (c *Cluster) TransactionCoordinator(id string) (cluster.Node, error) {
+	return c.transactions().awaitCoordinator(id)
 }
 
 // Group implements [cluster.Cluster].
 func (c *Cluster) Group(id string) (cluster.GroupState, error) {
 	ctx, cancel := c.deadline()
 	defer cancel()
-	ask, broker := c.askCoordinator(ctx, "__consumer_offsets", ofGroups, id)
-	return engine.DescribeGroup(ctx, ask, broker, id), nil
+	return c.groups().one(ctx, id)
 }
 
 // AskAboutGroup implements [engine.Engine].
 func (c *Cluster) AskAboutGroup(ctx context.Context, id string) (cluster.GroupState, error) {
-	broker, err := c.coordinator(ctx, ofGroups, id)
+	broker, err := c.groups().find(ctx, id)
 	if err != nil {
 		return cluster.GroupState{}, errors.New("FindCoordinator has failed: " + escape.Name(err.Error()))
 	}
-	return engine.DescribeGroup(ctx, c.asker(broker), broker, id), nil
+	g, _ := engine.DescribeGroup(ctx, c.Asker(broker), broker, id) // The state shows a failure.
+	return g, nil
 }
 
 // Groups implements [cluster.Cluster].
 func (c *Cluster) Groups() ([]cluster.GroupState, error) {
 	ctx, cancel := c.deadline()
 	defer cancel()
-	list := []cluster.GroupState{}
-	for _, broker := range c.running() {
-		resp, err := c.Ask(ctx, broker, kmsg.NewPtrListGroupsRequest())
-		if err != nil {
-			return nil, err
-		}
-		for _, g := range resp.(*kmsg.ListGroupsResponse).Groups {
-			list = append(list, engine.DescribeGroup(ctx, c.asker(broker), broker, g.Group))
-		}
-	}
-	slices.SortFunc(list, func(a, b cluster.GroupState) int { return cmp.Compare(a.ID, b.ID) })
-	return list, nil
+	return c.groups().all(ctx)
 }
 
 // Transaction implements [cluster.Cluster].
 func (c *Cluster) Transaction(id string) (cluster.TransactionState, error) {
 	ctx, cancel := c.deadline()
 	defer cancel()
-	ask, broker := c.askCoordinator(ctx, "__transaction_state", ofTransactions, id)
-	return engine.DescribeTransaction(ctx, ask, broker, id, c.leaderOf(ctx)), nil
+	return c.transactions().one(ctx, id)
 }
 
 // Transactions implements [cluster.Cluster].
 func (c *Cluster) Transactions() ([]cluster.TransactionState, error) {
 	ctx, cancel := c.deadline()
 	defer cancel()
-	list := []cluster.TransactionState{}
-	for _, broker := range c.running() {
-		resp, err := c.Ask(ctx, broker, kmsg.NewPtrListTransactionsRequest())
-		if err != nil {
-			return nil, err
-		}
-		for _, t := range resp.(*kmsg.ListTransactionsResponse).TransactionStates {
-			list = append(list, engine.DescribeTransaction(ctx, c.asker(broker), broker, t.TransactionalID, c.leaderOf(ctx)))
-		}
-	}
-	slices.SortFunc(list, func(a, b cluster.TransactionState) int { return cmp.Compare(a.ID, b.ID) })
-	return list, nil
+	return c.transactions().all(ctx)
 }

@@ -2,6 +2,7 @@ package kafka
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"maps"
 	"slices"
@@ -175,16 +176,17 @@ func (c *Cluster) release(h *hold) {
 }
 
 // informed are the running brokers that a controller can reach.
-func (c *Cluster) informed() []int32 {
+func (c *Cluster) informed(ctx context.Context) ([]int32, error) {
 	cut := map[processes.Link]processes.Quality{}
 	if c.processes != nil {
 		cut = c.processes.Links()
 	}
-	return slices.DeleteFunc(c.running(), func(id int32) bool {
+	running, err := c.running(ctx)
+	return slices.DeleteFunc(running, func(id int32) bool {
 		return len(c.controllers) > 0 && !slices.ContainsFunc(c.controllers, func(controller int32) bool {
 			return !cut[processes.Link{From: id, To: firstController + controller}].Cut
 		})
-	})
+	}), err
 }
 
 func (c *Cluster) isHeld(topic string, partition int32) bool {

@@ -6,7 +6,11 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"github.com/minikafka/minikafka/internal/base/lists"
+	"github.com/minikafka/minikafka/internal/engine"
+	"github.com/minikafka/minikafka/internal/engine/proxy"
 	"github.com/minikafka/minikafka/server/cluster"
 )
 
@@ -61,6 +65,22 @@ func (c *Cluster) ids() []int32 {
 // Brokers implements [cluster.Cluster].
 func (c *Cluster) Brokers() []cluster.Node { return lists.Map(c.ids(), c.broker) }
 
+// running returns the ids of the brokers that are running. Of a cluster that runs elsewhere, those are the ones in its metadata.
+func (c *Cluster) running(ctx context.Context) (ids []int32, err error) {
+	if c.processes != nil {
+		return slices.DeleteFunc(slices.Clone(c.ids()), func(id int32) bool { return c.broker(id).State() != cluster.Running }), nil
+	}
+	q := &kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{}} // none
+	err = c.Retry(ctx, "the brokers", func(ctx context.Context) error {
+		m, err := engine.AskOnce[*kmsg.MetadataResponse](ctx, c.Asker(proxy.AnyBroker), q)
+		if err == nil {
+			ids = slices.Sorted(slices.Values(lists.Map(m.Brokers, func(b kmsg.MetadataResponseBroker) int32 { return b.NodeID })))
+		}
+		return err
+	})
+	return ids, err
+}
+
 // Broker implements [cluster.Cluster].
 func (c *Cluster) Broker(id int32) (cluster.Node, error) {
 	if ids := c.ids(); !slices.Contains(ids, id) {
@@ -106,7 +126,10 @@ func (c *Cluster) Controllers() []cluster.Node {
 	if c.processes == nil {
 		ctx, cancel := context.WithTimeout(context.Background(), soon)
 		defer cancel()
-		_, ids, _ = c.quorum(ctx)
+		_ = c.Retry(ctx, "the controllers", func(ctx context.Context) (err error) {
+			_, ids, err = c.quorum(ctx)
+			return err
+		})
 	}
 	return lists.Map(ids, func(id int32) cluster.Node { return c.node(name{controller: true, id: id}) })
 }

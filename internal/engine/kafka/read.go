@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/minikafka/minikafka/internal/engine"
 	"github.com/minikafka/minikafka/log"
@@ -30,7 +29,7 @@ func (c *Cluster) Read(r *cluster.Reading) ([]cluster.Record, error) {
 func (c *Cluster) finishReplication(topic string, partitions []int32) {
 	ctx, cancel := context.WithTimeout(context.Background(), min(soon, c.config.Wait))
 	defer cancel()
-	m, err := c.described(ctx, topic)
+	m, err := c.Metadata(ctx, topic)
 	if err != nil {
 		return // The reading waits for a broker, or reports the error.
 	}
@@ -55,7 +54,7 @@ func (c *Cluster) finishReplication(topic string, partitions []int32) {
 
 // PartitionCount implements [engine.Engine].
 func (c *Cluster) PartitionCount(ctx context.Context, topic string) (int, error) {
-	m, err := c.described(ctx, topic)
+	m, err := c.Metadata(ctx, topic)
 	if err != nil {
 		return 0, err
 	}
@@ -86,15 +85,35 @@ func (c *Cluster) LeaderLog(ctx context.Context, topic string, partition int32) 
 }
 
 // MarkersWritten implements [engine.Engine].
-func (c *Cluster) MarkersWritten(_ context.Context, topic string, partition int32) error {
-	all, err := c.Transactions()
+func (c *Cluster) MarkersWritten(ctx context.Context, topic string, partition int32) error {
+	all, err := c.transactions(engine.PrepareStates...).all(ctx)
+	if engine.IsFinal(err) {
+		return c.awaitMarkers(ctx, topic, partition)
+	}
 	for _, transaction := range all {
-		ended := strings.HasPrefix(transaction.State, "Prepare")
 		for _, p := range transaction.Partitions {
-			if ended && p.Topic == topic && p.Partition == partition {
+			if p.Topic == topic && p.Partition == partition && slices.Contains(engine.PrepareStates, transaction.State) {
 				return fmt.Errorf("the transaction of %s has no marker yet", transaction.ID)
 			}
 		}
 	}
 	return err
+}
+
+// awaitMarkers gives markers some time, for a cluster that does not say which transactions have ended, as before Kafka 3.0.
+func (c *Cluster) awaitMarkers(ctx context.Context, topic string, partition int32) error {
+	first, err := c.Offsets(ctx, topic, partition)
+	if err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, min(soon, c.config.Wait/2))
+	defer cancel()
+	_ = c.Await(ctx, "markers", func(ctx context.Context) error { // A transaction may still be open.
+		now, err := c.Offsets(ctx, topic, partition)
+		if err == nil && now.LastStable < first.HighWatermark {
+			return errors.New("a transaction has no marker")
+		}
+		return err
+	})
+	return nil
 }

@@ -1,9 +1,11 @@
 package kafka
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -25,16 +27,25 @@ func (c *Cluster) produceOnLeader(topic string, partition int32, records []clust
 	if _, err := c.Partition(topic, partition); err != nil {
 		return -1, err
 	}
-	for {
-		leader, err := c.WaitLeaderContext(ctx, topic, partition)
-		if err != nil {
-			return -1, err
+	var offset int64
+	var err error
+	timeout := c.Stage().AskUntil(ctx, "a leader that takes the records", func() error {
+		var leader cluster.Node
+		if leader, err = c.WaitLeaderContext(ctx, topic, partition); err != nil {
+			return nil
 		}
-		offset, err := c.produce(ctx, leader.ID(), topic, partition, -1, records)
-		if !errors.Is(err, kerr.NotLeaderForPartition) {
-			return offset, err
+		offset, err = c.produce(ctx, leader.ID(), topic, partition, -1, records)
+		if offset < 0 && isNotLeader(err) {
+			return err
 		}
-	}
+		return nil // After other errors, the records may be stored, or the caller wants to know of the refusal.
+	})
+	return offset, cmp.Or(timeout, err)
+}
+
+// isNotLeader reports whether a broker has refused a request because it does not have the partition, or does not lead it.
+func isNotLeader(err error) bool {
+	return errors.Is(err, kerr.NotLeaderForPartition) || errors.Is(err, kerr.LeaderNotAvailable) || errors.Is(err, kerr.UnknownTopicOrPartition)
 }
 
 // Produce writes records as one batch with acks=1 on this broker.
@@ -47,7 +58,7 @@ func (n *Node) Produce(topic string, partition int32, records ...cluster.Record)
 	return n.cluster.produce(ctx, n.id, topic, partition, 1, records)
 }
 
-// produce sends one batch to a broker.
+// produce sends one batch to a broker. If the broker has stored it before an error, it returns the offset too.
 func (c *Cluster) produce(ctx context.Context, broker int32, topic string, partition int32, acks int16, records []cluster.Record) (int64, error) {
 	if len(records) == 0 {
 		return -1, fmt.Errorf("%w: Produce: no records", cluster.ErrArgument)
@@ -57,19 +68,21 @@ func (c *Cluster) produce(ctx context.Context, broker int32, topic string, parti
 		return -1, fmt.Errorf("minikafka: produce to %s/%d: %w", topic, partition, err)
 	}
 	partitions := []kmsg.ProduceRequestTopicPartition{{Partition: partition, Records: batch}}
-	resp, err := c.Proxy.Produce(ctx, broker, &kmsg.ProduceRequest{
+	q := &kmsg.ProduceRequest{
 		Version:       12, // the last one with names of topics
 		Acks:          acks,
 		TimeoutMillis: c.waitMs(),
 		Topics:        []kmsg.ProduceRequestTopic{{Topic: topic, Partitions: partitions}},
-	})
+	}
+	offset := int64(-1)
+	resp, err := c.Proxy.Produce(ctx, broker, q)
 	if err == nil {
-		err = errorcode.Err(resp.Topics[0].Partitions[0].ErrorCode)
+		offset, err = resp.Topics[0].Partitions[0].BaseOffset, errorcode.Check(q, resp)
 	}
 	if err != nil {
-		return -1, fmt.Errorf("minikafka: produce to %s/%d on broker %d: %w", topic, partition, broker, err)
+		return offset, fmt.Errorf("minikafka: produce to %s/%d on broker %d: %w", topic, partition, broker, err)
 	}
-	return resp.Topics[0].Partitions[0].BaseOffset, nil
+	return offset, nil
 }
 
 // Records returns all records in this broker's replica of a partition, also those that are not
@@ -80,6 +93,11 @@ func (n *Node) Records(topic string, partition int32) ([]cluster.Record, error) 
 	}
 	ctx, cancel := n.cluster.deadline()
 	defer cancel()
+	// Otherwise a broker without a replica would be asked again and again. If the metadata is unknown, the broker decides.
+	m, err := n.cluster.describedPartition(ctx, topic, partition)
+	if errors.Is(err, cluster.ErrUnknownTopic) || (err == nil && !slices.Contains(m.Topics[0].Partitions[0].Replicas, n.id)) {
+		return nil, fmt.Errorf("%w: %s/%d on %v", cluster.ErrUnknownTopic, topic, partition, n)
+	}
 	var records []cluster.Record
 	for next := int64(0); ; {
 		batches, err := n.fetch(ctx, topic, partition, next)
@@ -116,22 +134,28 @@ func (n *Node) Records(topic string, partition int32) ([]cluster.Record, error) 
 func (n *Node) fetch(ctx context.Context, topic string, partition int32, from int64) ([]byte, error) {
 	q := fetched.Request(topic, partition, from)
 	q.ReplicaID = fetched.Moving
-	resp, err := n.cluster.Ask(ctx, n.id, q)
+	resp, err := askReplica[*kmsg.FetchResponse](ctx, n, q)
 	if err != nil {
 		return nil, err
 	}
-	p, code := fetched.Partition(resp.(*kmsg.FetchResponse))
-	if code != 0 {
-		return nil, known(code, topic)
-	}
-	return p.RecordBatches, fetched.Check(p.RecordBatches)
+	batches := resp.Topics[0].Partitions[0].RecordBatches
+	return batches, fetched.Check(batches)
 }
 
 // logStart asks a replica, which need not be the leader, for the start of its log.
 func (n *Node) logStart(ctx context.Context, topic string, partition int32) (int64, error) {
-	resp, err := n.cluster.Ask(ctx, n.id, fetched.OffsetRequest(fetched.Debugging, topic, partition, fetched.Earliest))
+	resp, err := askReplica[*kmsg.ListOffsetsResponse](ctx, n, fetched.OffsetRequest(fetched.Debugging, topic, partition, fetched.Earliest))
 	if err != nil {
 		return -1, err
 	}
-	return fetched.Offset(resp.(*kmsg.ListOffsetsResponse))
+	return resp.Topics[0].Partitions[0].Offset, nil
+}
+
+// askReplica sends a request about a replica to its broker, and retries it.
+func askReplica[R kmsg.Response](ctx context.Context, n *Node, q kmsg.Request) (resp R, err error) {
+	err = n.cluster.Retry(ctx, "a response of "+n.String(), func(ctx context.Context) (err error) {
+		resp, err = engine.AskOnce[R](ctx, n.cluster.Asker(n.id), q)
+		return err
+	})
+	return resp, err
 }

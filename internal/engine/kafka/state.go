@@ -14,7 +14,6 @@ import (
 	"github.com/minikafka/minikafka/internal/base/fetched"
 	"github.com/minikafka/minikafka/internal/base/lists"
 	"github.com/minikafka/minikafka/internal/engine"
-	"github.com/minikafka/minikafka/internal/engine/proxy"
 	"github.com/minikafka/minikafka/server/cluster"
 )
 
@@ -34,10 +33,7 @@ func (c *Cluster) status(ctx context.Context) cluster.Status {
 		active := err == nil && n.ID() == leader
 		s.Controllers = append(s.Controllers, cluster.ControllerStatus{ID: n.ID(), State: n.State(), Active: active})
 	}
-	m, err := c.Metadata(ctx)
-	if err != nil {
-		m = nil
-	}
+	m, _ := c.Metadata(ctx) // If only some topics have failed, the rest is still known.
 	for _, n := range c.Brokers() {
 		s.Brokers = append(s.Brokers, brokerStatus(n, m))
 	}
@@ -83,7 +79,7 @@ func (c *Cluster) Partition(topic string, partition int32) (cluster.PartitionSta
 
 // describedPartition returns metadata that has only this partition.
 func (c *Cluster) describedPartition(ctx context.Context, topic string, partition int32) (*kmsg.MetadataResponse, error) {
-	m, err := c.described(ctx, topic)
+	m, err := c.Metadata(ctx, topic)
 	if err != nil {
 		return nil, err
 	}
@@ -135,21 +131,12 @@ func (c *Cluster) partitions(ctx context.Context, m *kmsg.MetadataResponse) []cl
 func (c *Cluster) minISRs(ctx context.Context, m *kmsg.MetadataResponse) map[string]int {
 	ctx, cancel := context.WithTimeout(ctx, soon)
 	defer cancel()
-	q := &kmsg.DescribeConfigsRequest{}
-	for _, t := range m.Topics {
-		q.Resources = append(q.Resources, kmsg.DescribeConfigsRequestResource{
-			ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: *t.Topic, ConfigNames: []string{"min.insync.replicas"},
-		})
-	}
-	resp, err := c.Ask(ctx, proxy.AnyBroker, q)
-	if err != nil {
-		return nil
-	}
+	const name = "min.insync.replicas"
+	topics := lists.Map(m.Topics, func(t kmsg.MetadataResponseTopic) string { return *t.Topic })
+	configs, _ := c.Configs(ctx, topics, false, name) // The user of a proxy may lack the right.
 	all := map[string]int{}
-	for _, r := range resp.(*kmsg.DescribeConfigsResponse).Resources {
-		if len(r.Configs) == 1 && r.Configs[0].Value != nil { // The user of a proxy may lack the right.
-			all[r.ResourceName], _ = strconv.Atoi(*r.Configs[0].Value)
-		}
+	for topic, values := range configs {
+		all[topic], _ = strconv.Atoi(values[name])
 	}
 	return all
 }
@@ -159,9 +146,14 @@ func (c *Cluster) logs(ctx context.Context, broker int32, all []cluster.Partitio
 	ctx, cancel := context.WithTimeout(ctx, soon)
 	defer cancel()
 	// Any replica tells Kafka's debugging tools its log end, and leaders tell consumers the rest.
-	c.offsets(ctx, broker, all, fetched.Debugging, fetched.Latest, func(l *cluster.ReplicaState, offset int64) { l.LogEnd = offset })
-	c.offsets(ctx, broker, all, fetched.Consumer, fetched.Latest, func(l *cluster.ReplicaState, offset int64) { l.HighWatermark = offset })
-	c.offsets(ctx, broker, all, fetched.Consumer, fetched.Earliest, func(l *cluster.ReplicaState, offset int64) { l.LogStart = offset })
+	var asking sync.WaitGroup // The retries of one request must not use up the time of the others.
+	ask := func(replica int32, timestamp int64, set func(*cluster.ReplicaState, int64)) {
+		asking.Go(func() { c.offsets(ctx, broker, all, replica, timestamp, set) })
+	}
+	ask(fetched.Debugging, fetched.Latest, func(l *cluster.ReplicaState, offset int64) { l.LogEnd = offset })
+	ask(fetched.Consumer, fetched.Latest, func(l *cluster.ReplicaState, offset int64) { l.HighWatermark = offset })
+	ask(fetched.Consumer, fetched.Earliest, func(l *cluster.ReplicaState, offset int64) { l.LogStart = offset })
+	asking.Wait()
 }
 
 // offsets asks a broker for one offset of each of its replicas, or of those that lead if a consumer
@@ -189,15 +181,18 @@ func (c *Cluster) offsets(
 	if len(replicas) == 0 {
 		return
 	}
-	resp, err := c.Ask(ctx, broker, q)
-	if err != nil {
-		return
-	}
-	for _, t := range resp.(*kmsg.ListOffsetsResponse).Topics {
-		for _, p := range t.Partitions {
-			if l := replicas[id{t.Topic, p.Partition}]; l != nil && p.ErrorCode == 0 {
-				set(l, p.Offset)
+	_ = c.Retry(ctx, "offsets", func(ctx context.Context) error {
+		resp, err := engine.AskOnce[*kmsg.ListOffsetsResponse](ctx, c.Asker(broker), q)
+		if resp == nil {
+			return err
+		}
+		for _, t := range resp.Topics {
+			for _, p := range t.Partitions {
+				if l := replicas[id{t.Topic, p.Partition}]; l != nil && p.ErrorCode == 0 {
+					set(l, p.Offset)
+				}
 			}
 		}
-	}
+		return err
+	})
 }

@@ -10,27 +10,15 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/minikafka/minikafka/internal/base/errorcode"
 	"github.com/minikafka/minikafka/internal/base/lists"
+	"github.com/minikafka/minikafka/internal/engine"
 	"github.com/minikafka/minikafka/internal/engine/proxy"
 	"github.com/minikafka/minikafka/server/cluster"
 )
 
-// described is the metadata of one topic that exists.
-func (c *Cluster) described(ctx context.Context, topic string) (*kmsg.MetadataResponse, error) {
-	m, err := c.Metadata(ctx, topic)
-	if err != nil {
-		return nil, err
-	}
-	return m, known(m.Topics[0].ErrorCode, topic)
-}
-
-// known turns the error code of a topic into an error.
-func known(code int16, topic string) error {
-	err := errorcode.Err(code)
-	if errors.Is(err, kerr.UnknownTopicOrPartition) || errors.Is(err, kerr.InvalidTopicException) {
-		return fmt.Errorf("%w: %s", cluster.ErrUnknownTopic, topic)
-	}
+// askController sends a request that changes the metadata, and returns its error.
+func (c *Cluster) askController(ctx context.Context, q kmsg.Request) error {
+	_, err := engine.AskOnce[kmsg.Response](ctx, c.Asker(proxy.AnyBroker), q)
 	return err
 }
 
@@ -67,84 +55,72 @@ func (c *Cluster) CreateTopic(t cluster.Topic) error {
 	for name, value := range t.Configs {
 		n.Configs = append(n.Configs, kmsg.CreateTopicsRequestTopicConfig{Name: name, Value: &value})
 	}
-	// If a broker is slow, Ask repeats the request at another one, which may find the topic that the first has created.
+	// A request that is repeated may find the topic that the first one has created.
 	// So only a request that changes nothing shows whether the topic existed before.
 	q := &kmsg.CreateTopicsRequest{TimeoutMillis: c.waitMs(), Topics: []kmsg.CreateTopicsRequestTopic{n}, ValidateOnly: true}
-	if err := c.askToCreate(ctx, q); err != nil {
+	create := func(ctx context.Context) error { return c.askController(ctx, q) }
+	if err := c.Await(ctx, "the controller", create); err != nil {
 		return fmt.Errorf("minikafka: create topic %s: %w", t.Name, err)
 	}
 	q.ValidateOnly = false
-	if err := c.askToCreate(ctx, q); err != nil && !errors.Is(err, kerr.TopicAlreadyExists) {
+	if err := c.Await(ctx, "the controller", create); err != nil && !errors.Is(err, kerr.TopicAlreadyExists) {
 		return fmt.Errorf("minikafka: create topic %s: %w", t.Name, err)
 	}
-	return c.await(ctx, "the leaders of "+t.Name, func(ctx context.Context) error {
-		for _, id := range c.informed() { // clients may ask any of them
-			m, err := c.MetadataOf(ctx, id, t.Name)
-			if err != nil {
+	return c.awaitInformed(ctx, "the leaders of "+t.Name, func(ctx context.Context, broker int32) error {
+		m, err := c.MetadataOf(ctx, broker, t.Name)
+		if err != nil {
+			return err
+		}
+		for _, p := range m.Topics[0].Partitions {
+			if _, err := c.Proxy.WaitLeader(ctx, t.Name, p.Partition); err != nil {
 				return err
-			}
-			if err := errorcode.Err(m.Topics[0].ErrorCode); err != nil {
-				return err
-			}
-			for _, p := range m.Topics[0].Partitions {
-				if _, err := c.Proxy.WaitLeader(ctx, t.Name, p.Partition); err != nil {
-					return err
-				}
 			}
 		}
 		return nil
 	})
 }
 
-// askToCreate sends a request for one topic, and returns the error of that topic.
-func (c *Cluster) askToCreate(ctx context.Context, q *kmsg.CreateTopicsRequest) error {
-	resp, err := c.Ask(ctx, proxy.AnyBroker, q)
-	if err != nil {
-		return err
-	}
-	r := resp.(*kmsg.CreateTopicsResponse).Topics[0]
-	err = errorcode.Err(r.ErrorCode)
-	if err != nil && r.ErrorMessage != nil {
-		return fmt.Errorf("%w (%s)", err, *r.ErrorMessage)
-	}
-	return err
-}
-
-// running are the ids of the brokers that answer.
-func (c *Cluster) running() (ids []int32) {
-	for _, n := range c.Brokers() {
-		if n.State() == cluster.Running {
-			ids = append(ids, n.ID())
+// awaitInformed waits until check succeeds for each broker that hears of changes, because clients may ask any of them.
+func (c *Cluster) awaitInformed(ctx context.Context, what string, check func(ctx context.Context, broker int32) error) error {
+	return c.await(ctx, what, func(ctx context.Context) error {
+		brokers, err := c.informed(ctx)
+		for _, id := range brokers {
+			if err := check(ctx, id); err != nil {
+				return err
+			}
 		}
-	}
-	return ids
+		return err
+	})
 }
 
 // DeleteTopic implements [cluster.Cluster].
 func (c *Cluster) DeleteTopic(name string) error {
 	ctx, cancel := c.deadline()
 	defer cancel()
-	_, missing := c.described(ctx, name)
-	q := &kmsg.DeleteTopicsRequest{TimeoutMillis: c.waitMs(), TopicNames: []string{name}, Topics: []kmsg.DeleteTopicsRequestTopic{{Topic: &name}}}
-	resp, err := c.Ask(ctx, proxy.AnyBroker, q)
-	if err == nil {
-		err = known(resp.(*kmsg.DeleteTopicsResponse).Topics[0].ErrorCode, name)
-	}
-	wasRepeated := missing == nil && errors.Is(err, cluster.ErrUnknownTopic) // See CreateTopic.
-	if err != nil && !wasRepeated {
+	q := &kmsg.DeleteTopicsRequest{TimeoutMillis: c.waitMs(), Topics: []kmsg.DeleteTopicsRequestTopic{{Topic: &name}}}
+	existed := false
+	err := c.Await(ctx, "the controller", func(ctx context.Context) error {
+		_, err := c.Metadata(ctx, name)
+		isGone := errors.Is(err, cluster.ErrUnknownTopic)
+		existed = existed || err == nil
+		if isGone && existed {
+			return nil // An earlier request has deleted it.
+		}
+		err = c.askController(ctx, q)
+		if existed {
+			return err
+		}
+		return engine.OfTopic(name, err)
+	})
+	if err != nil {
 		return fmt.Errorf("minikafka: delete topic %s: %w", name, err)
 	}
-	return c.await(ctx, "topic "+name+" to be gone", func(ctx context.Context) error {
-		for _, id := range c.informed() {
-			m, err := c.MetadataOf(ctx, id)
-			if err != nil {
-				return err
-			}
-			if slices.ContainsFunc(m.Topics, func(t kmsg.MetadataResponseTopic) bool { return *t.Topic == name }) {
-				return fmt.Errorf("broker %d still has it", id)
-			}
+	return c.awaitInformed(ctx, "topic "+name+" to be gone", func(ctx context.Context, broker int32) error {
+		m, err := c.MetadataOf(ctx, broker)
+		if err == nil && slices.ContainsFunc(m.Topics, func(t kmsg.MetadataResponseTopic) bool { return *t.Topic == name }) {
+			return fmt.Errorf("broker %d still has it", broker)
 		}
-		return nil
+		return err
 	})
 }
 
@@ -157,16 +133,20 @@ func (c *Cluster) Elect(topic string, partition int32, unclean bool) (cluster.No
 		q.ElectionType = 1
 	}
 	q.Topics = []kmsg.ElectLeadersRequestTopic{{Topic: topic, Partitions: []int32{partition}}}
-	resp, err := c.Ask(ctx, proxy.AnyBroker, q)
-	if err == nil {
-		r := resp.(*kmsg.ElectLeadersResponse)
-		err = errorcode.Err(r.ErrorCode)
-		for _, t := range r.Topics {
-			for _, p := range t.Partitions {
-				err = errors.Join(err, known(p.ErrorCode, fmt.Sprintf("%s/%d", topic, partition)))
-			}
+	wasNeeded := false
+	err := c.Await(ctx, "the controller", func(ctx context.Context) error {
+		m, err := c.describedPartition(ctx, topic, partition)
+		if err != nil {
+			return err
 		}
-	}
+		p := m.Topics[0].Partitions[0]
+		wasNeeded = wasNeeded || p.Leader < 0 || (!unclean && p.Leader != p.Replicas[0])
+		err = c.askController(ctx, q)
+		if wasNeeded && errors.Is(err, kerr.ElectionNotNeeded) {
+			return nil // An earlier request was carried out.
+		}
+		return err
+	})
 	if err != nil {
 		return nil, fmt.Errorf("minikafka: elect a leader of %s/%d: %w", topic, partition, err)
 	}
@@ -177,7 +157,7 @@ func (c *Cluster) Elect(topic string, partition int32, unclean bool) (cluster.No
 func (c *Cluster) elected(ctx context.Context, topic string, partition int32, unclean bool) (cluster.Node, error) {
 	id := int32(-1)
 	return c.awaitNode(ctx, fmt.Sprintf("the elected leader of %s/%d", topic, partition), func(ctx context.Context) (name, error) {
-		m, err := c.described(ctx, topic)
+		m, err := c.Metadata(ctx, topic)
 		if err != nil {
 			return name{}, err
 		}
@@ -186,10 +166,12 @@ func (c *Cluster) elected(ctx context.Context, topic string, partition int32, un
 				id = p.Leader
 			}
 		}
-		if id >= 0 && slices.Contains(c.informed(), id) {
+		if id < 0 {
+			return name{}, errors.New("the brokers do not know it yet")
+		}
+		informed, err := c.informed(ctx)
+		if slices.Contains(informed, id) {
 			id, err = c.Proxy.WaitLeader(ctx, topic, partition)
-		} else if id < 0 {
-			err = errors.New("the brokers do not know it yet")
 		}
 		return name{id: id}, err
 	})

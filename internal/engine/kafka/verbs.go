@@ -5,10 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/twmb/franz-go/pkg/kmsg"
-
 	"github.com/minikafka/minikafka/internal/audit/auditor"
-	"github.com/minikafka/minikafka/internal/engine/proxy"
 	"github.com/minikafka/minikafka/server/cluster"
 )
 
@@ -35,8 +32,7 @@ func (n *Node) remote() cluster.State {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), soon)
 	defer cancel()
-	q := &kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{}} // none
-	if resp, err := n.cluster.Ask(ctx, proxy.AnyBroker, q); err == nil && brokerIndex(resp.(*kmsg.MetadataResponse), n.id) >= 0 {
+	if running, _ := n.cluster.running(ctx); slices.Contains(running, n.id) {
 		return cluster.Running
 	}
 	return Unreachable

@@ -73,7 +73,10 @@ func (c *Cluster) WaitHealthy() error {
 // each other, and every partition has a leader, and all its replicas on running brokers in sync.
 func (c *Cluster) WaitHealthyContext(ctx context.Context) error {
 	return c.await(ctx, engine.Healthy, func(ctx context.Context) error {
-		up := c.running()
+		up, err := c.running(ctx)
+		if err != nil {
+			return err
+		}
 		if len(up) == 0 {
 			return errors.New("no broker is running")
 		}

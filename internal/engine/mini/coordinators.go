@@ -74,13 +74,10 @@ func (co coordinators) ask(topic, key string) (engine.Asker, int32) {
 func (co coordinators) groupIDs(ctx context.Context) []string {
 	var ids []string
 	for _, n := range co.nodes.brokers() {
-		resp, ok := engine.AskOnce[*kmsg.ListGroupsResponse](ctx, n.ask, &kmsg.ListGroupsRequest{Version: 5})
-		if !ok {
-			continue
-		}
-		for _, g := range resp.Groups {
-			if by, _ := co.find(consumerOffsets, g.Group); by == n {
-				ids = append(ids, g.Group)
+		listed, _ := engine.ListGroups(ctx, n.ask, kmsg.ListGroupsRequest{Version: 5})
+		for _, id := range listed {
+			if by, _ := co.find(consumerOffsets, id); by == n {
+				ids = append(ids, id)
 			}
 		}
 	}
@@ -91,7 +88,7 @@ func (co coordinators) groupIDs(ctx context.Context) []string {
 // group describes a group.
 func (co coordinators) group(ctx context.Context, id string) cluster.GroupState {
 	of, coordinator := co.ask(consumerOffsets, id)
-	g := engine.DescribeGroup(ctx, of, coordinator, id)
+	g, _ := engine.DescribeGroup(ctx, of, coordinator, id) // The state shows a failure.
 	n := co.nodes.broker(coordinator)
 	if n == nil || len(g.Members) == 0 || g.State == "Stable" {
 		return g
@@ -123,13 +120,10 @@ func (co coordinators) whyNone(group string) string {
 func (co coordinators) transactionalIDs(ctx context.Context, states ...string) []string {
 	var ids []string
 	for _, n := range co.nodes.brokers() {
-		resp, ok := engine.AskOnce[*kmsg.ListTransactionsResponse](ctx, n.ask, &kmsg.ListTransactionsRequest{StateFilters: states})
-		if !ok {
-			continue
-		}
-		for _, s := range resp.TransactionStates {
-			if by, _ := co.find(transactionState, s.TransactionalID); by == n {
-				ids = append(ids, s.TransactionalID)
+		listed, _ := engine.ListTransactions(ctx, n.ask, states...)
+		for _, id := range listed {
+			if by, _ := co.find(transactionState, id); by == n {
+				ids = append(ids, id)
 			}
 		}
 	}
@@ -140,18 +134,19 @@ func (co coordinators) transactionalIDs(ctx context.Context, states ...string) [
 // transaction describes a transactional id.
 func (co coordinators) transaction(ctx context.Context, id string) cluster.TransactionState {
 	of, coordinator := co.ask(transactionState, id)
-	return engine.DescribeTransaction(ctx, of, coordinator, id, func(topic string, partition int32) engine.Asker {
+	s, _ := engine.DescribeTransaction(ctx, of, coordinator, id, func(topic string, partition int32) engine.Asker {
 		if leader, _ := co.nodes.leading(topic, partition); leader != nil {
 			return leader.ask
 		}
 		return nil
 	})
+	return s // Its state shows a failure.
 }
 
 // ending reports whether a transaction with records in a partition was committed or
 // aborted, and may not have its marker there yet.
 func (co coordinators) ending(ctx context.Context, topic string, partition int32) bool {
-	for _, id := range co.transactionalIDs(ctx, "PrepareCommit", "PrepareAbort", "PrepareEpochFence") {
+	for _, id := range co.transactionalIDs(ctx, engine.PrepareStates...) {
 		s := co.transaction(ctx, id)
 		if strings.HasPrefix(s.State, "Prepare") && slices.ContainsFunc(s.Partitions, func(p cluster.TransactionPartition) bool {
 			return p.Topic == topic && p.Partition == partition

@@ -1,11 +1,10 @@
 package proxy
 
 import (
-	"cmp"
 	"context"
+	"maps"
+	"slices"
 	"strconv"
-
-	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka/internal/audit/auditor"
 	"github.com/minikafka/minikafka/log"
@@ -61,31 +60,22 @@ func (l *leaders) watch(topic string) {
 	defer l.mu.Unlock()
 	if _, known := l.topics[topic]; !known {
 		l.topics[topic] = log.TopicID{}
+		l.refusals[topic] = errNotYet
 	}
 }
 
-// configure tells the ledger the settings of all partitions, and returns the configs of their topics. Without an
-// answer of the cluster, the advice is more general.
+// configure tells the ledger the settings of all partitions, and returns the configs of the topics for which
+// it can read them. For the others, the advice is more general.
 func (l *leaders) configure(ctx context.Context) map[string]map[string]string {
-	q := kmsg.NewPtrDescribeConfigsRequest()
-	configs := map[string]map[string]string{}
 	l.mu.Lock()
-	for topic := range l.topics {
-		q.Resources = append(q.Resources, kmsg.DescribeConfigsRequestResource{ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: topic})
-	}
+	topics := slices.Collect(maps.Keys(l.topics))
 	l.mu.Unlock()
-	ctx, cancel := context.WithTimeout(ctx, askWithin)
-	defer cancel()
-	resp, err := l.proxy.Ask(ctx, AnyBroker, q)
-	if err != nil {
+	if len(topics) == 0 {
 		return nil
 	}
-	for _, r := range resp.(*kmsg.DescribeConfigsResponse).Resources {
-		configs[r.ResourceName] = map[string]string{}
-		for _, c := range r.Configs {
-			configs[r.ResourceName][c.Name] = *cmp.Or(c.Value, new(string))
-		}
-	}
+	ctx, cancel := context.WithTimeout(ctx, askWithin)
+	defer cancel()
+	configs, _ := l.proxy.Configs(ctx, topics, false)
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for id, f := range l.partitions {

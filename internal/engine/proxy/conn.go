@@ -133,7 +133,9 @@ func (c *conn) read() error {
 			c.observeDropped(frame)
 			c.respond(nil, nil)
 			return c.ctx.Err()
-		case c.proxy.stage.Faults.Any() || c.session.Pending():
+		case c.up.isBare && !isKnown(frame):
+			c.passToken(frame)
+		case c.session.Pending() || (c.proxy.stage.Faults.Any() && isKnown(frame)):
 			written := make(chan struct{})
 			c.up.written = sync.OnceFunc(func() { close(written) })
 			c.proxy.tasks.Go(func() {
@@ -255,6 +257,10 @@ func (c *conn) work(q kmsg.Request, clientID string, correlationID int32) (resp 
 func (c *conn) pass(frame []byte) {
 	arrived := time.Now()
 	h, body, err := parseHeader(frame)
+	if errors.Is(err, wire.ErrUnknownRequest) {
+		c.up.send(frame, true, c.respond)
+		return
+	}
 	x := auditor.Exchange{ClientID: string(h.ClientID)}
 	c.proxy.leaders.greet(h, body)
 	if err == nil && (kmsg.Key(h.Key) == kmsg.Produce || c.proxy.leaders.watches(h.Key)) {
@@ -290,6 +296,9 @@ func (c *conn) passBack(h wire.Header, x *auditor.Exchange, arrived time.Time, a
 	if len(answer) > 0 {
 		var err error
 		x.Response, err = parse(q, answer)
+		if err != nil && hasVersions {
+			return answer, nil // The client may understand it.
+		}
 		if err != nil {
 			return nil, err
 		}
@@ -320,6 +329,16 @@ func (c *conn) wait(d time.Duration, removed <-chan struct{}, _ bool) error {
 		return context.Cause(c.ctx)
 	}
 	return nil
+}
+
+// isKnown reports whether a frame begins with the key and the version of a request that the proxy can decode.
+// No token of PLAIN, SCRAM, OAUTHBEARER or GSSAPI does.
+func isKnown(frame []byte) bool {
+	if len(frame) < 4 {
+		return false
+	}
+	q := kmsg.RequestForKey(int16(binary.BigEndian.Uint16(frame)))
+	return q != nil && binary.BigEndian.Uint16(frame[2:]) <= uint16(q.MaxVersion())
 }
 
 func parseHeader(frame []byte) (wire.Header, []byte, error) {

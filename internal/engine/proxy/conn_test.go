@@ -1,19 +1,27 @@
 package proxy_test
 
 import (
+	"encoding/binary"
 	"fmt"
 	"net"
+	"strings"
 	"syscall"
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
+	"github.com/twmb/franz-go/pkg/sasl"
+	"github.com/twmb/franz-go/pkg/sasl/plain"
 
 	"github.com/minikafka/minikafka"
 	"github.com/minikafka/minikafka/internal/base/socket"
+	"github.com/minikafka/minikafka/internal/engine/proxy"
+	"github.com/minikafka/minikafka/internal/protocol/wire"
 	"github.com/minikafka/minikafka/internal/testkit/rawclient"
 	"github.com/minikafka/minikafka/internal/testkit/wine"
 	"github.com/minikafka/minikafka/server/cluster"
+	"github.com/minikafka/minikafka/server/faults"
 )
 
 // Clients get a reset if the broker resets the connection, and if it is down.
@@ -69,5 +77,77 @@ func TestNewLeaderIsReachedThroughTheProxy(t *testing.T) {
 	named := resp.(*kmsg.ProduceResponse).Brokers
 	if len(named) != 1 || fmt.Sprint(named[0].Host, ":", named[0].Port) != p.Addr(added.ID()) {
 		t.Errorf("the response names %v, but the proxy listens on %v", named, p.Addrs())
+	}
+}
+
+// dial returns a client, and its connection.
+func dial(t *testing.T, p *proxy.Proxy) (*rawclient.Conn, net.Conn) {
+	t.Helper()
+	conn, err := net.DialTimeout("tcp", p.Addr(0), patience)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = conn.Close() })
+	return rawclient.New(conn, "test"), conn
+}
+
+// observe makes the proxy decode all requests, as it does while it has any fault.
+func observe(t *testing.T, p *proxy.Proxy) {
+	t.Helper()
+	if _, err := p.Stage().AddFault(faults.Fault{Effect: faults.Observe, Count: faults.Always}); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// After version 0 of SaslHandshake, client and broker exchange tokens without headers.
+func TestBareTokensPass(t *testing.T) {
+	t.Parallel()
+	c := minikafka.Start(t, minikafka.User("alice", "secret"), minikafka.User("A", "two"))
+	for _, hasFaults := range []bool{false, true} {
+		p := start(t, c, cluster.ProxyConfig{SASL: login("secret").AsSha256Mechanism()})
+		if hasFaults {
+			observe(t, p)
+		}
+		// The token of the user A begins like the request with the key 65.
+		for _, m := range []sasl.Mechanism{plain.Auth{User: "A", Pass: "two"}.AsMechanism(), login("secret").AsSha512Mechanism()} {
+			client, conn := dial(t, p)
+			_, err := client.Request(&kmsg.SASLHandshakeRequest{Mechanism: m.Name()})
+			session, token, _ := m.Authenticate(t.Context(), "")
+			for done := false; err == nil && !done; {
+				_ = client.Write(append(binary.BigEndian.AppendUint32(nil, uint32(len(token))), token...))
+				if token, err = wire.ReadFrame(conn, wire.Limits{MaxBytes: 1000}); err == nil {
+					done, token, err = session.Challenge(token)
+				}
+			}
+			if err != nil {
+				t.Fatalf("%s, faults %v: %v", m.Name(), hasFaults, err)
+			}
+			resp, err := client.Request(&kmsg.MetadataRequest{Version: 1})
+			if err != nil || !strings.HasSuffix(p.Addr(0), fmt.Sprint(":", resp.(*kmsg.MetadataResponse).Brokers[0].Port)) {
+				t.Errorf("%s, faults %v: the metadata does not name the proxy: %+v, %v", m.Name(), hasFaults, resp, err)
+			}
+		}
+	}
+}
+
+func TestErrorsOfApiVersionsPass(t *testing.T) {
+	t.Parallel()
+	c := minikafka.Start(t)
+	for _, hasFaults := range []bool{false, true} {
+		p := start(t, c, cluster.ProxyConfig{})
+		if hasFaults {
+			observe(t, p)
+		}
+		client, _ := dial(t, p)
+		for want, q := range map[*kerr.Error]*kmsg.ApiVersionsRequest{
+			kerr.InvalidRequest:     {Version: 3, ClientSoftwareName: "no spaces allowed", ClientSoftwareVersion: "1"},
+			kerr.UnsupportedVersion: {Version: 99},
+		} {
+			_ = client.Send(q)
+			frame, err := client.ReadFrame()
+			if err != nil || int16(binary.BigEndian.Uint16(frame[4:])) != want.Code { // behind the correlation id
+				t.Errorf("faults %v: got %x, %v; want %v", hasFaults, frame, err, want)
+			}
+		}
 	}
 }

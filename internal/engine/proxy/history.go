@@ -1,6 +1,7 @@
 package proxy
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -8,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka/internal/audit/auditor"
+	"github.com/minikafka/minikafka/internal/base/errorcode"
 	"github.com/minikafka/minikafka/internal/base/fetched"
 	"github.com/minikafka/minikafka/log"
 )
@@ -17,8 +19,9 @@ type claim struct {
 	id     log.PartitionID
 	topic  string
 	epoch  int32
-	starts int64
+	starts int64           // -1 until it is known
 	ends   map[int32]int64 // of the epochs in its log
+	err    error           // of a response, for example because the broker does not lead yet
 }
 
 // claims returns the newest leaderships, by leader.
@@ -30,7 +33,7 @@ func (l *leaders) claims() map[int32][]*claim {
 		newest := slices.Max(slices.Collect(maps.Keys(f.reigns)))
 		deleted := l.counts[id.Topic] == 0 // Its name may now be that of another topic.
 		if leader := f.reigns[newest].leader; leader >= 0 && newest > f.epoch && !l.down[leader] && !deleted {
-			all[leader] = append(all[leader], &claim{id: id, topic: f.topic, epoch: newest, ends: map[int32]int64{}})
+			all[leader] = append(all[leader], &claim{id: id, topic: f.topic, epoch: newest, starts: -1, ends: map[int32]int64{}})
 		}
 	}
 	return all
@@ -44,11 +47,14 @@ func (l *leaders) claim(ctx context.Context, broker int32) {
 			continue
 		}
 		// Where the log begins matters last: what is below was deleted.
-		if l.proxy.askEpochs(ctx, leader, claims) != nil || l.proxy.askStarts(ctx, leader, claims) != nil {
-			continue
+		err := l.proxy.askEpochs(ctx, leader, claims)
+		if err == nil {
+			err = l.proxy.askStarts(ctx, leader, claims)
 		}
 		for _, c := range claims {
-			if h, end := c.history(); end >= 0 {
+			if failed := cmp.Or(err, c.err); failed != nil {
+				l.refuse(failed, c.topic)
+			} else if h, end := c.history(); end >= 0 {
 				l.lead(c.id, c.epoch, h, end)
 			}
 		}
@@ -77,7 +83,12 @@ func (p *Proxy) askEpochs(ctx context.Context, leader int32, claims []*claim) er
 	}
 	for _, t := range resp.(*kmsg.OffsetForLeaderEpochResponse).Topics {
 		for _, a := range t.Partitions {
-			if c := find(claims, t.Topic, a.Partition); c != nil && a.ErrorCode == 0 && a.LeaderEpoch >= 0 {
+			c := find(claims, t.Topic, a.Partition)
+			if c == nil {
+				continue
+			}
+			c.err = cmp.Or(c.err, errorcode.Err(a.ErrorCode))
+			if a.LeaderEpoch >= 0 {
 				c.ends[a.LeaderEpoch] = a.EndOffset
 			}
 		}
@@ -101,9 +112,7 @@ func (p *Proxy) askStarts(ctx context.Context, leader int32, claims []*claim) er
 		for _, a := range t.Partitions {
 			if c := find(claims, t.Topic, a.Partition); c != nil {
 				c.starts = a.Offset
-				if a.ErrorCode != 0 {
-					delete(c.ends, c.epoch) // it does not lead yet
-				}
+				c.err = cmp.Or(c.err, errorcode.Err(a.ErrorCode))
 			}
 		}
 	}
@@ -134,7 +143,7 @@ func find(claims []*claim, topic string, partition int32) *claim {
 // did not lead in this epoch.
 func (c *claim) history() (h auditor.History, end int64) {
 	end, leads := c.ends[c.epoch]
-	if !leads {
+	if !leads || c.starts < 0 {
 		return h, -1
 	}
 	h.Start, h.End = c.starts, c.starts

@@ -2,6 +2,7 @@ package proxy
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"math"
 	"slices"
@@ -12,9 +13,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka/internal/audit/auditor"
+	"github.com/minikafka/minikafka/internal/base/errorcode"
 	"github.com/minikafka/minikafka/internal/base/notify"
+	"github.com/minikafka/minikafka/internal/engine"
 	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/server/audit"
+	"github.com/minikafka/minikafka/server/cluster"
 )
 
 // leaders follows the leaders of the partitions that clients use, and tells the ledger of new ones.
@@ -30,6 +34,7 @@ type leaders struct {
 
 	mu         sync.Mutex             // guards the following
 	topics     map[string]log.TopicID // those that clients use; the id is zero until it is known
+	refusals   map[string]error       // why the last request for the leaders of a topic, or for their logs, has failed
 	counts     map[log.TopicID]int32  // of partitions
 	partitions map[log.PartitionID]*followed
 	down       map[int32]bool // brokers that do not answer
@@ -73,6 +78,7 @@ func newLeaders(p *Proxy) *leaders {
 	l := &leaders{
 		proxy: p, ledger: auditor.NewLedger(), topics: map[string]log.TopicID{}, counts: map[log.TopicID]int32{},
 		partitions: map[log.PartitionID]*followed{}, down: map[int32]bool{}, ended: map[int32]bool{}, answeredIn: map[int32]int{},
+		refusals: map[string]error{},
 	}
 	l.ledger.Outside = true
 	return l
@@ -142,21 +148,39 @@ func (l *leaders) poll(ctx context.Context, broker int32) {
 	ctx, cancel := context.WithTimeout(ctx, askWithin)
 	defer cancel()
 	m, err := l.proxy.MetadataOf(ctx, broker, topics...)
-	l.reached(broker, turn, err == nil)
-	if err == nil {
+	_, hasCode := errors.AsType[*kerr.Error](err)
+	l.reached(broker, turn, m != nil || hasCode)
+	if m != nil {
 		l.learn(broker, m, turn)
 		l.claim(ctx, AnyBroker)
+	} else if hasCode {
+		l.refuse(err, topics...)
 	}
 }
 
-// missing reports whether the leader of some partition has not answered since a turn, though there could be one.
+// refuse notes why nothing could be learned of some topics.
+func (l *leaders) refuse(err error, topics ...string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for _, topic := range topics {
+		l.refusals[topic] = err
+	}
+}
+
+// missing reports whether the leader of some partition has not answered since a turn, though there could be one,
+// and asking again may help.
 func (l *leaders) missing(since int) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	for topic, err := range l.refusals {
+		if l.topics[topic] == (log.TopicID{}) && !engine.IsFinal(err) {
+			return true
+		}
+	}
 	for id, f := range l.partitions {
 		r, led := l.serves(f, since)
 		canHaveLeader := l.counts[id.Topic] > 0 && (r.leader >= 0 || r.mayFollow)
-		if canHaveLeader && !led {
+		if canHaveLeader && !led && !engine.IsFinal(l.refusals[f.topic]) {
 			return true
 		}
 	}
@@ -197,8 +221,15 @@ func (l *leaders) learn(broker int32, m *kmsg.MetadataResponse, turn int) {
 	defer l.mu.Unlock()
 	for i := range m.Topics {
 		t := &m.Topics[i]
-		if t.Topic == nil || t.ErrorCode != 0 {
-			l.forget(broker, t)
+		if t.Topic == nil {
+			continue
+		}
+		delete(l.refusals, *t.Topic)
+		if err := engine.OfTopic(*t.Topic, errorcode.Err(t.ErrorCode)); errors.Is(err, cluster.ErrUnknownTopic) {
+			l.forget(broker, *t.Topic)
+			continue
+		} else if err != nil {
+			l.refusals[*t.Topic] = err
 			continue
 		}
 		_, id := l.proxy.identify(*t.Topic, t.TopicID)
@@ -222,11 +253,8 @@ func (l *leaders) learn(broker int32, m *kmsg.MetadataResponse, turn int) {
 }
 
 // forget notes that a topic was deleted, if the leader of one of its partitions says so.
-func (l *leaders) forget(broker int32, t *kmsg.MetadataResponseTopic) {
-	if t.Topic == nil || t.ErrorCode != kerr.UnknownTopicOrPartition.Code {
-		return
-	}
-	id := l.topics[*t.Topic]
+func (l *leaders) forget(broker int32, topic string) {
+	id := l.topics[topic]
 	for n := range l.counts[id] {
 		if f := l.partitions[log.PartitionID{Topic: id, Partition: n}]; f != nil && f.reigns[f.epoch].leader == broker {
 			l.counts[id] = 0

@@ -111,6 +111,14 @@ func (c *conn) answerToken(token []byte) ([]byte, error) {
 	return append(binary.BigEndian.AppendUint32(nil, uint32(len(answer))), answer...), nil
 }
 
+// passToken passes on a part of the client's authentication with the broker that is not a request. It does not wait,
+// because some tokens get no answer.
+func (c *conn) passToken(token []byte) {
+	back := func(answer []byte) { _, _ = c.client.Write(answer) } // The reader notices if the client has gone.
+	c.up.tokens.Store(&back)
+	c.respond(nil, c.up.write(token))
+}
+
 // encrypt does TLS's handshake with a broker.
 func (p *Proxy) encrypt(ctx context.Context, c net.Conn, address string) (net.Conn, error) {
 	t := p.config.TLS.Clone()

@@ -3,11 +3,15 @@ package proxy
 import (
 	"context"
 	"errors"
+	"fmt"
 	"math"
 	"strings"
 	"time"
 
 	"github.com/minikafka/minikafka/internal/audit/auditor"
+	"github.com/minikafka/minikafka/internal/base/escape"
+	"github.com/minikafka/minikafka/internal/base/fetched"
+	"github.com/minikafka/minikafka/internal/engine"
 	"github.com/minikafka/minikafka/log"
 )
 
@@ -16,7 +20,7 @@ type finalLogs struct {
 	*leaders
 	ctx     context.Context
 	since   int                          // the turn in which the audit began
-	configs map[string]map[string]string // by topic
+	configs map[string]map[string]string // by topic, if they can be read
 }
 
 // Partitions implements [auditor.Logs].
@@ -24,6 +28,19 @@ func (f finalLogs) Partitions(topic log.TopicID) int32 {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return f.counts[topic]
+}
+
+// HasUnseen reports whether a topic may have partitions that the ledger has not heard of.
+func (f finalLogs) HasUnseen(topic string) bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	id := f.topics[topic]
+	for n := range f.counts[id] {
+		if p := f.partitions[log.PartitionID{Topic: id, Partition: n}]; p == nil || p.epoch < 0 {
+			return true
+		}
+	}
+	return id == (log.TopicID{}) && f.refusals[topic] != nil
 }
 
 var errLeaderless = errors.New("it has no leader, and a proxy cannot read the files of brokers")
@@ -35,6 +52,9 @@ func (f finalLogs) led(id log.PartitionID) (topic string, err error) {
 	if p := f.partitions[id]; p != nil {
 		if _, led := f.serves(p, f.since); led {
 			return p.topic, nil
+		}
+		if err := f.refusals[p.topic]; engine.IsFinal(err) {
+			return "", fmt.Errorf("the cluster refuses the proxy's requests with %s", escape.Name(err.Error()))
 		}
 	}
 	return "", errLeaderless
@@ -48,12 +68,42 @@ func (f finalLogs) Copies(id log.PartitionID) ([]auditor.Copy, error) {
 
 // Whole implements [auditor.Files].
 func (f finalLogs) Whole(id log.PartitionID) int64 {
-	if topic, err := f.led(id); err == nil && !strings.Contains(f.configs[topic]["cleanup.policy"], "compact") {
-		if o, err := f.proxy.Offsets(f.ctx, topic, id.Partition); err == nil {
-			return o.Start
-		}
+	topic, err := f.led(id)
+	policy, isKnown := f.configs[topic]["cleanup.policy"]
+	if err != nil || strings.Contains(policy, "compact") {
+		return math.MaxInt64
 	}
-	return math.MaxInt64
+	o, err := f.proxy.Offsets(f.ctx, topic, id.Partition)
+	if err != nil {
+		return math.MaxInt64
+	}
+	if isKnown {
+		return o.Start
+	}
+	return f.afterLastGap(topic, id.Partition, o)
+}
+
+// gapsSought is how many offsets at the end of a log are searched for gaps.
+const gapsSought = 100_000
+
+// afterLastGap is [finalLogs.Whole] for a topic that may be compacted. Compaction leaves offsets without records.
+func (f finalLogs) afterLastGap(topic string, partition int32, o Offsets) int64 {
+	whole := max(o.Start, o.HighWatermark-gapsSought)
+	next := whole
+	err := f.proxy.Read(f.ctx, topic, partition, whole, o.HighWatermark, func(b *log.Batch) error {
+		if b.BaseOffset > next {
+			whole = b.BaseOffset
+		}
+		next = fetched.NextOffset(b)
+		if b.NumRecords <= b.LastOffset {
+			whole = next
+		}
+		return nil
+	})
+	if err != nil || next < o.HighWatermark {
+		return math.MaxInt64
+	}
+	return whole
 }
 
 // Stable returns the offset below which all transactions of a partition have ended.

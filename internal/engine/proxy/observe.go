@@ -185,7 +185,7 @@ func (l *leaders) ask(ctx context.Context, broker int32, topics []string) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, askWithin)
 	defer cancel()
-	if m, err := l.proxy.MetadataOf(ctx, broker, topics...); err == nil {
+	if m, _ := l.proxy.MetadataOf(ctx, broker, topics...); m != nil { // Each topic has its own error.
 		l.reached(broker, 0, true)
 		l.learn(broker, m, 0)
 		l.claim(ctx, broker)

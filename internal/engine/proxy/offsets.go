@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka/internal/base/fetched"
+	"github.com/minikafka/minikafka/internal/engine"
 )
 
 // Offsets are where the log of a partition's leader begins and ends.
@@ -67,9 +68,9 @@ func (p *Proxy) offset(ctx context.Context, broker int32, topic string, partitio
 	}
 	q := fetched.OffsetRequest(s.replica, topic, partition, s.time)
 	q.IsolationLevel = s.isolation
-	resp, err := p.Ask(ctx, broker, q)
+	resp, err := engine.AskOnce[*kmsg.ListOffsetsResponse](ctx, p.Asker(broker), q)
 	if err != nil {
 		return -1, err
 	}
-	return fetched.Offset(resp.(*kmsg.ListOffsetsResponse))
+	return resp.Topics[0].Partitions[0].Offset, nil
 }

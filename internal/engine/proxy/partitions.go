@@ -5,15 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/minikafka/minikafka/internal/base/errorcode"
 	"github.com/minikafka/minikafka/internal/base/fetched"
 	"github.com/minikafka/minikafka/internal/engine"
-	"github.com/minikafka/minikafka/server/cluster"
 )
 
 // WaitLeader waits until a partition has a leader that serves clients, and returns its id.
@@ -53,26 +50,6 @@ func (p *Proxy) WaitISR(ctx context.Context, topic string, partition int32, ids 
 
 var errNotYet = errors.New("not yet")
 
-// tryWithin is how long one request of a wait may take. A paused broker never responds.
-const tryWithin = 10 * time.Second
-
-// Await asks the cluster until there is no error. The last one is part of the timeout's.
-func (p *Proxy) Await(ctx context.Context, what string, ask func(context.Context) error) error {
-	err := p.stage.AskUntil(ctx, what, func() error {
-		ctx, cancel := context.WithTimeout(ctx, tryWithin)
-		defer cancel()
-		defer context.AfterFunc(p.ctx, cancel)()
-		if err := p.ctx.Err(); err != nil {
-			return err
-		}
-		return ask(ctx)
-	})
-	if errors.Is(err, cluster.ErrClosed) {
-		return fmt.Errorf("%w: %w", err, p.ctx.Err())
-	}
-	return err
-}
-
 type partitionState = kmsg.MetadataResponseTopicPartition
 
 // awaitPartition is Await with the state of a partition at each try.
@@ -86,20 +63,15 @@ func (p *Proxy) awaitPartition(ctx context.Context, what, topic string, partitio
 	})
 }
 
-// partition asks for the state of a partition.
+// partition asks once for the state of a partition. A topic that is unknown may still be created.
 func (p *Proxy) partition(ctx context.Context, topic string, partition int32) (*partitionState, error) {
-	m, err := p.Metadata(ctx, topic)
+	m, err := p.newestMetadata(ctx, topic)
 	if err != nil {
 		return nil, err
 	}
-	for _, t := range m.Topics {
-		if t.ErrorCode != 0 {
-			return nil, errorcode.Err(t.ErrorCode)
-		}
-		for i := range t.Partitions {
-			if t.Partitions[i].Partition == partition {
-				return &t.Partitions[i], nil
-			}
+	for _, state := range m.Topics[0].Partitions {
+		if state.Partition == partition {
+			return &state, nil
 		}
 	}
 	return nil, kerr.UnknownTopicOrPartition

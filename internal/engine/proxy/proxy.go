@@ -19,6 +19,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka/internal/base/lists"
@@ -125,11 +126,21 @@ func keys() []kmsg.Key {
 
 // Discover asks the broker at an address for all others, and listens for the clients of each.
 func (p *Proxy) Discover(address string) error {
-	resp, err := p.askAt(p.ctx, address, &kmsg.MetadataRequest{Version: 1, Topics: []kmsg.MetadataRequestTopic{}})
+	ctx, cancel := context.WithTimeout(p.ctx, answerWithin)
+	defer cancel()
+	seed := func(ctx context.Context, q kmsg.Request) (kmsg.Response, error) { return p.askAt(ctx, address, q) }
+	var m *kmsg.MetadataResponse
+	var err error
+	_ = p.stage.AskUntil(ctx, "the brokers", func() error { // The last error says more than the timeout.
+		m, err = engine.AskOnce[*kmsg.MetadataResponse](ctx, seed, &kmsg.MetadataRequest{Version: 1, Topics: []kmsg.MetadataRequestTopic{}})
+		if _, hasCode := errors.AsType[*kerr.Error](err); hasCode {
+			return err
+		}
+		return nil // A wrong address fails at once.
+	})
 	if err != nil {
 		return err
 	}
-	m := resp.(*kmsg.MetadataResponse)
 	if len(m.Brokers) == 0 {
 		return errors.New("it knows no brokers")
 	}

@@ -1,6 +1,7 @@
 package proxy
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,8 +10,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/minikafka/minikafka/internal/base/errorcode"
 	"github.com/minikafka/minikafka/internal/base/fetched"
+	"github.com/minikafka/minikafka/internal/engine"
 	"github.com/minikafka/minikafka/log"
 )
 
@@ -36,7 +37,7 @@ type reading struct {
 	topic     string
 	partition int32
 	committed bool
-	leader    int32 // -1 if it has to be found
+	leader    int32 // or the replica that it prefers; -1 if it has to be found
 	next      int64 // the offset to continue with
 }
 
@@ -85,29 +86,33 @@ func (r *reading) fetch(ctx context.Context) (*kmsg.FetchResponseTopicPartition,
 	if r.committed {
 		q.IsolationLevel = 1
 	}
-	resp, err := r.proxy.Ask(ctx, r.leader, q)
+	resp, err := engine.AskOnce[*kmsg.FetchResponse](ctx, r.proxy.Asker(r.leader), q)
+	if errors.Is(err, kerr.OffsetOutOfRange) {
+		start, err := r.proxy.offset(ctx, r.leader, r.topic, r.partition, offsetSpec{time: fetched.Earliest, replica: fetched.Consumer})
+		r.next = max(r.next, start)
+		return nil, cmp.Or(err, errOutOfRange)
+	}
 	if err != nil {
 		r.leader = -1
 		return nil, err
 	}
-	f := resp.(*kmsg.FetchResponse)
-	a, code := fetched.Partition(f)
-	err = errorcode.Err(code)
-	switch {
-	case errors.Is(err, kerr.OffsetOutOfRange):
-		start, asked := r.proxy.offset(ctx, r.leader, r.topic, r.partition, offsetSpec{time: fetched.Earliest, replica: fetched.Consumer})
-		r.next = max(r.next, start)
-		return nil, errors.Join(err, asked)
-	case err != nil:
-		r.leader = -1
-		return nil, err
-	case f.ThrottleMillis > 0 && len(a.RecordBatches) == 0:
+	a := &resp.Topics[0].Partitions[0]
+	if len(a.RecordBatches) == 0 && a.PreferredReadReplica >= 0 {
+		r.leader = a.PreferredReadReplica
+		return nil, errRedirected
+	}
+	if len(a.RecordBatches) == 0 && resp.ThrottleMillis > 0 {
 		return nil, errThrottled
 	}
 	return a, nil
 }
 
-var errThrottled = errors.New("the cluster throttles requests")
+// The reasons to fetch again.
+var (
+	errOutOfRange = errors.New("the offset is out of range")
+	errRedirected = errors.New("the leader names another replica to read from")
+	errThrottled  = errors.New("the cluster throttles requests")
+)
 
 // pass calls fn for the batches of an answer.
 func (r *reading) pass(a *kmsg.FetchResponseTopicPartition, to int64, fn func(*log.Batch) error) error {

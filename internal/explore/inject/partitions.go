@@ -6,7 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka/internal/accident"
@@ -36,11 +35,7 @@ func (s *Steps) grow(topic string, from, to int) error {
 		Topics:        []kmsg.CreatePartitionsRequestTopic{{Topic: topic, Count: int32(to)}},
 		TimeoutMillis: int32(RejoinWithin.Milliseconds()),
 	}
-	response, err := engine.Of(c).Ask(s.ctx, c.Brokers()[0].ID(), q)
-	if err != nil {
-		return err
-	}
-	err = kerr.ErrorForCode(response.(*kmsg.CreatePartitionsResponse).Topics[0].ErrorCode)
+	_, err := engine.AskOnce[*kmsg.CreatePartitionsResponse](s.ctx, engine.Of(c).Asker(c.Brokers()[0].ID()), q)
 	for p := from; p < to && err == nil; p++ {
 		_, err = c.WaitLeaderContext(s.ctx, topic, int32(p))
 	}
