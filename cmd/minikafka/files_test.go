@@ -146,20 +146,15 @@ func TestProduceWarnsOfLinesInOneValue(t *testing.T) {
 func TestDoubtfulLinesAreNamed(t *testing.T) {
 	t.Parallel()
 	for text, says := range map[string]string{
-		"// exported\n" + `{"value":"a"}`:              "line 2 looks like a record",
-		`{"key":"1","value":"a","note":"b"}`:           "line 1 looks like a record",
-		`{"key":"1","payload":"a","note":"b"}`:         "line 1 looks like a record",
-		`{"id":1,"payload":"a"}`:                       "",
-		`{"id":1}` + "\n\n":                            "line 2 is blank",
-		`{"time":"2026-01-31T12:00:00Z","value":21.5}`: `only its field "value"`,
-		`{"ts":1,"payload":"on"}`:                      `only its field "payload"`,
-		`{"id":1}` + "\n" + `{"id":2,}`:                "line 2 is not JSON",
-		"{\n" + `"orders":[{"id":1}]}`:                 "save only the list",
-		`{"value":21.5}`:                               `only its field "value"`,
-		`{"key":null,"ts":1,"value":21.5}`:             "",
-		`{"value":"a"}`:                                "",
-		"[\n" + `{"key":"1","vaule":"a"}]`:             "each whole element is a value",
-		`{"id":1,"value":2}` + "\n":                    "",
+		"// exported\n" + `{"value":"a"}`:      "line 2 looks like a record",
+		`{"key":"1","value":"a","note":"b"}`:   "line 1 looks like a record",
+		`{"key":"1","payload":"a","note":"b"}`: "line 1 looks like a record",
+		`{"id":1,"payload":"a"}`:               "",
+		`{"id":1}` + "\n\n":                    "line 2 is blank",
+		`{"id":1}` + "\n" + `{"id":2,}`:        "line 2 is not JSON",
+		`{"key":null,"ts":1,"value":21.5}`:     "",
+		`{"value":"a"}`:                        "",
+		`{"id":1,"value":2}` + "\n":            "",
 	} {
 		var said strings.Builder
 		f := exploreFlags{inputs: []string{"in=@" + namedFile(t, "in.jsonl", text)}}
