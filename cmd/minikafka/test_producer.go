@@ -102,7 +102,7 @@ func (f *testProducerFlags) run(cmd *cobra.Command, o *clientOptions, args []str
 	if err != nil {
 		return err
 	}
-	return f.writeReport(r, o.json, cmd.OutOrStdout())
+	return f.writeReport(r, args, o.json, cmd.OutOrStdout())
 }
 
 // prepare checks the command line, and completes the test.
@@ -160,7 +160,7 @@ func (f *testProducerFlags) host(env environment, args, forPython []string) prod
 }
 
 // writeReport prints and saves the report. Its error has the exit code.
-func (f *testProducerFlags) writeReport(r *producertest.Report, asJSON bool, stdout io.Writer) error {
+func (f *testProducerFlags) writeReport(r *producertest.Report, args []string, asJSON bool, stdout io.Writer) error {
 	var unprinted error
 	switch text := r.String(); {
 	case f.junit == stdoutPage:
@@ -169,6 +169,6 @@ func (f *testProducerFlags) writeReport(r *producertest.Report, asJSON bool, std
 	case text != "":
 		_, _ = fmt.Fprintln(stdout, text)
 	}
-	junit := func(w io.Writer) error { return export.ProducerJUnit(w, r) }
+	junit := findPasswords(f.users, f.set, args).masking(func(w io.Writer) error { return export.ProducerJUnit(w, r) })
 	return exitOfVerdict(r.Fails(), r.Interrupted, r.Err(), errors.Join(unprinted, writeReport("--junit", f.junit, junit, stdout)))
 }
