@@ -41,6 +41,7 @@ func (e *Executor) hold(req Request, topic string, partition int32) (string, any
 	name := req.Args[0]
 	e.mu.Lock()
 	defer e.mu.Unlock()
+	e.forgetDeletedHold(name, topic, partition)
 	if e.holds[name] == nil {
 		release, err := e.cluster.HoldReplication(topic, partition)
 		if err != nil {
@@ -51,11 +52,20 @@ func (e *Executor) hold(req Request, topic string, partition int32) (string, any
 	return "the followers of " + name + " have stopped copying", result{Verb: req.Verb}, nil
 }
 
+// forgetDeletedHold ends the hold of a deleted topic whose name another topic has now. The caller holds e.mu.
+func (e *Executor) forgetDeletedHold(name, topic string, partition int32) {
+	if state, err := e.cluster.Partition(topic, partition); err == nil && !state.Held && e.holds[name] != nil {
+		e.holds[name]()
+		delete(e.holds, name)
+	}
+}
+
 // release ends a hold.
-func (e *Executor) release(req Request, _ string, _ int32) (string, any, error) {
+func (e *Executor) release(req Request, topic string, partition int32) (string, any, error) {
 	name := req.Args[0]
 	e.mu.Lock()
 	defer e.mu.Unlock()
+	e.forgetDeletedHold(name, topic, partition)
 	free := e.holds[name]
 	if free == nil {
 		return "", nil, fmt.Errorf("%s is not held", name)
