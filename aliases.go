@@ -155,6 +155,7 @@ type ClientNetwork = cluster.Network
 // The other fields of [cluster.Options] need an [Option] of your own:
 //
 //   - ClusterID is the cluster's id, by default the one in DataDir or a random one.
+//   - DropProtection opens a DataDir although its last start required logins or enforced ACLs, and this one does not.
 //   - FirstProducerID is the lowest producer id. Raise it if producers outlive an earlier cluster at the same address.
 //   - Listeners gives each broker several addresses or protocols, each a [Listener]. It replaces Listen, Advertise and TLS.
 //   - OnDisk puts the temporary files into a directory, which [Cluster.DataDir] returns.

@@ -4,6 +4,7 @@ import (
 	"crypto/tls"
 	"encoding/base64"
 	"encoding/binary"
+	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -17,7 +18,7 @@ import (
 )
 
 // newSASL returns how clients of a listener authenticate.
-func newSASL(b *broker.Broker, values configs.BrokerValues) *security.SASL {
+func newSASL(b *broker.Broker, listener string, values configs.BrokerValues) *security.SASL {
 	settings, passwords := values.Settings(), security.PlainUsers(values.Static, b.Config.Users)
 	s := &security.SASL{
 		Mechanisms: map[string]func() security.Mechanism{},
@@ -33,7 +34,8 @@ func newSASL(b *broker.Broker, values configs.BrokerValues) *security.SASL {
 		case "PLAIN":
 			s.Mechanisms[name] = func() security.Mechanism { return plain }
 		case "OAUTHBEARER":
-			s.Mechanisms[name] = b.Config.Tokens.NewBearer
+			admitsUnsigned := slices.Contains(b.Config.UnsignedTokens, listener)
+			s.Mechanisms[name] = func() security.Mechanism { return b.Config.Tokens.NewBearer(admitsUnsigned) }
 		case "SCRAM-SHA-256":
 			s.Mechanisms[name] = func() security.Mechanism { return security.NewScram(security.ScramSHA256, users) }
 		case "SCRAM-SHA-512":

@@ -110,6 +110,7 @@ var refusals = []refusal{
 	{security.ErrState, "client has sent a request before it has authenticated", "configure SASL in the client"},
 	{security.ErrMechanism, "client's SASL mechanism is not enabled", "choose one of sasl.enabled.mechanisms"},
 	{jwt.ErrTokenExpired, "client's OAuth token has expired", "let the client fetch a new token before the old one expires"},
+	{security.ErrUnsigned, "client's OAuth token has no signature", "to admit anybody with such a token, add OAUTHBEARER to sasl.enabled.mechanisms"},
 	{security.ErrRefused, "client's credentials are wrong", "check the client's user, password and SASL mechanism"},
 }
 

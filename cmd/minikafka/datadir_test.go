@@ -96,7 +96,7 @@ func serveOnce(t *testing.T, dir, flags string, use func(cluster.Cluster) error)
 // describeCluster shows what flags can change.
 func describeCluster(c cluster.Cluster) string {
 	configs, _ := engine.Of(c).TopicConfigs("orders")
-	client, _ := os.ReadFile(filepath.Join(clientFiles(c), "librdkafka.properties"))
+	client, _ := os.ReadFile(filepath.Join(c.DataDir(), "clients", "librdkafka.properties"))
 	metadata, _ := engine.Of(c).Ask(context.Background(), 0, &kmsg.MetadataRequest{Version: 1})
 	return fmt.Sprint(c.Status(), c.Topics(), configs, string(client), metadata)
 }
@@ -125,6 +125,10 @@ func createACL(c cluster.Cluster) error {
 		Principal: "User:shop", Host: "*", Operation: kmsg.ACLOperationRead, PermissionType: kmsg.ACLPermissionTypeAllow,
 	}}})
 	return err
+}
+
+func keepOrders(c cluster.Cluster) error {
+	return engine.SetTopicConfigs(context.Background(), c, "orders", map[string]string{"retention.ms": "-1"})
 }
 
 func addBroker(c cluster.Cluster) error {
@@ -160,14 +164,21 @@ var storedChanges = []storedChange{
 	},
 	{flag: "set", first: two + offsets + "1", meanwhile: useAGroup, second: offsets + "1"},
 	{flag: "set", first: two + offsets + "1", meanwhile: useAGroup, second: offsets + "2", says: "num.partitions=2 has no effect.* keeps the 1"},
-	{flag: "set", first: two + authorizer, meanwhile: createACL, second: two, says: "ACLs, but they are not enforced"},
+	{flag: "set", first: two + authorizer, meanwhile: createACL, second: two, says: "error: .* enforced ACLs, .* DropProtection"},
+	{flag: "drop-protection", first: two + authorizer, meanwhile: createACL, second: "--drop-protection", says: "ACLs, but they are not enforced"},
 	{flag: "topic", first: two, second: "--topic bills", shows: `\[bills orders\]`},
 	{flag: "topic", first: two, second: "--topic orders:2", says: "keeps the number of partitions .*: 1, not 2"},
 	{flag: "topic", first: two, second: "--topic orders:1:1", says: "keeps the replication factor .*: 2, not 1"},
 	{flag: "topic", first: two, second: "--topic orders=0:1,1:0", says: "keeps the number of partitions .*: 1, not 2"},
 	{flag: "topic", first: "--brokers 2 --topic orders=0", second: "--topic orders=1", says: "partition 0 is on the brokers 0, not 1"},
-	{flag: "topic", first: two, second: "--topic orders,min.insync.replicas=2", says: "keeps the min.insync.replicas=1 .* not 2"},
-	{flag: "topic", first: two, second: "--topic orders:1:2:compact", says: "keeps the cleanup.policy=delete"},
+	{flag: "topic", first: two, second: "--topic orders,min.insync.replicas=2", shows: "min.insync.replicas:2"},
+	{flag: "topic", first: two, second: "--topic orders:1:2:compact", shows: "cleanup.policy:compact"},
+	{flag: "topic", first: "--brokers 1 --topic orders,retention.ms=-1", second: "--topic orders,retention.ms=5", shows: " retention.ms:5 "},
+	{flag: "topic", first: "--brokers 1 --topic orders,retention.ms=-1", second: "--topic orders", shows: " retention.ms:-1 "},
+	{
+		flag: "topic", first: "--brokers 1 --topic orders,retention.ms=5", meanwhile: keepOrders, second: "--topic orders,retention.ms=5",
+		shows: " retention.ms:-1 ", says: "keeps the retention.ms=-1 .* not 5",
+	},
 	{flag: "topic", first: two, second: "--topic orders,retention.sm=1", says: "unknown config retention.sm"},
 	{flag: "topic", first: "--brokers 1 --topic orders,retention.ms=5", second: "--topic orders,retention.ms=5", shows: " retention.ms:5 "},
 	{flag: "feature", first: two, second: "--feature group.version=0", says: "group.version keeps the level 1"},
@@ -176,7 +187,13 @@ var storedChanges = []storedChange{
 	{flag: "kafka-version", first: two + "--kafka-version 3.9", second: "", says: "speak as Kafka 4.4, but .* levels of an older"},
 	{flag: "user", first: two, second: "--user ann:a", shows: "SASL_PLAINTEXT"},
 	{flag: "user", first: two + "--user ann:a", second: "--user ann:b", shows: "password=b"},
-	{flag: "user", first: two + "--user ann:a", second: "", says: `has users \(ann\), but no listener asks for a password`},
+	{flag: "user", first: two + "--user ann:a", second: "", says: "error: .* required a login, .* DropProtection"},
+	{flag: "drop-protection", first: two + "--user ann:a", second: "--drop-protection", says: `has users \(ann\), but no listener asks for a password`},
+	{flag: "tls", first: two + "--tls --set ssl.client.auth=required", second: "--tls", says: "error: .* required a login"},
+	{
+		flag: "listener", first: two + "--user ann:a", says: "error: .* a login on each listener",
+		second: "--user ann:a --listener A:SASL_PLAINTEXT:127.0.0.1:0 --listener B:PLAINTEXT:127.0.0.1:0",
+	},
 	{flag: "user", first: two + "--user ann:a", second: "--user bob:b", says: `more users \(ann\), who can still log in`},
 	{flag: "tls", first: two, second: "--tls", shows: "protocol=SSL"},
 	{flag: "tls", first: two + "--tls", second: "", shows: "protocol=PLAINTEXT"},
@@ -195,7 +212,7 @@ var storedChanges = []storedChange{
 
 // flagsOfTheProcess change nothing that a directory stores. The settings of --from-env are read as those of --config are.
 var flagsOfTheProcess = strings.Fields("data-dir no-sync accept-loss engine ready-file with-parent log-level console stop-on-input from-env " +
-	"first-producer-id")
+	"first-producer-id fresh for-wrapper")
 
 func TestEachFlagOnAStoredDirectory(t *testing.T) {
 	t.Parallel()

@@ -49,8 +49,8 @@ func TestHugeInputsAreRefused(t *testing.T) {
 		{"16 MiB", []string{"serve", listen, "--tls", "--set=ssl.keystore.location=/dev/zero"}},
 		{"16 MiB", []string{"serve", listen, "--data-dir", filepath.Dir(huge)}},
 		{"4 MiB", []string{"serve", listen, "--config", huge}},
-		{"at most 500", []string{"serve", listen, "--from-env", "--brokers=2000000000"}},
-		{"brokers", []string{"serve", listen, "--from-env", "--brokers=-2147483649"}},
+		{"at most 500", []string{"serve", listen, "--from-env", "--fresh", "--brokers=2000000000"}},
+		{"brokers", []string{"serve", listen, "--from-env", "--fresh", "--brokers=-2147483649"}},
 	} {
 		cmd := p.capped(row.args...)
 		var stderr strings.Builder

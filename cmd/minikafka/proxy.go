@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -61,7 +62,7 @@ has one address for each broker, and clients never learn the brokers' real addre
 }
 
 func (f *proxyFlags) run(cmd *cobra.Command, o *clientOptions) (err error) {
-	if err := checkSchemes(security.NewProtocol(f.tls, len(f.users) > 0), f.listen); err != nil {
+	if err := cmp.Or(checkDataDir(cmd.Flags()), checkSchemes(security.NewProtocol(f.tls, len(f.users) > 0), f.listen)); err != nil {
 		return err
 	}
 	f.listen = strings.Join(addresses(f.listen), ",")

@@ -349,11 +349,20 @@ func TestServeSecurely(t *testing.T) {
 
 func TestFirstProducerID(t *testing.T) {
 	t.Parallel()
-	for dataDir, want := range map[string]int64{"": 5000, t.TempDir(): 0} {
-		s := newPlace(t).serve("--listen=127.0.0.1:0", "--brokers=1", "--first-producer-id=5000", "--data-dir="+dataDir)
-		if id, _, err := kafkaClient(t, s.bootstrap).ProducerID(t.Context()); id != want || err != nil {
-			t.Errorf("with the data directory %q, the first producer id is %d, %v; want %d", dataDir, id, err, want)
+	dataDir := "--data-dir=" + t.TempDir()
+	for _, start := range []struct {
+		flags []string
+		want  int64
+	}{
+		{[]string{"--first-producer-id=5000"}, 5000},
+		{[]string{"--first-producer-id=5000", dataDir}, 5000},
+		{[]string{"--first-producer-id=0", dataDir}, 6000}, // the directory's next block
+	} {
+		s := newPlace(t).serve(append(start.flags, "--listen=127.0.0.1:0", "--brokers=1", "--no-sync")...)
+		if id, _, err := kafkaClient(t, s.bootstrap).ProducerID(t.Context()); id != start.want || err != nil {
+			t.Errorf("with %v, the first producer id is %d, %v; want %d", start.flags, id, err, start.want)
 		}
+		s.signal(syscall.SIGTERM)
 	}
 }
 
@@ -369,6 +378,9 @@ func TestEachStartHasOtherProducerIDs(t *testing.T) {
 	}
 	if one, other := firstID(), firstID(); one == other {
 		t.Errorf("both clusters begin at the producer id %d", one)
+	}
+	if one, other := firstID("--data-dir", t.TempDir()), firstID("--data-dir", t.TempDir()); one == other {
+		t.Errorf("both new data directories begin at the producer id %d", one)
 	}
 	if id := firstID("--first-producer-id=0"); id != 0 {
 		t.Errorf("with --first-producer-id=0, the first producer id is %d", id)

@@ -15,8 +15,7 @@ import (
 	"github.com/minikafka/minikafka/server/cluster"
 )
 
-// listenEnv is the variable with the default of serve's --listen. The image sets it.
-const listenEnv = "MINIKAFKA_LISTEN"
+const listenEnv = serverconfig.ListenVariable
 
 // brokerSettings are what --config and --from-env say. They are read only once, because the file may be a pipe.
 type brokerSettings struct {
@@ -38,7 +37,10 @@ func (f *serveFlags) readSettings() (s brokerSettings, err error) {
 		return s, fmt.Errorf("%w: --config takes a file; for one config, write --set=%s", err, f.config)
 	}
 	if err == nil && s.values != nil {
-		s.notes = append(s.notes, source.Notes(s.values, f.dataDir)...)
+		s.notes = append(s.notes, source.Notes(s.values)...)
+	}
+	if err == nil {
+		s.notes = append(s.notes, f.findDataDir(source, s.values)...)
 	}
 	return s, err
 }
@@ -71,6 +73,7 @@ func (f *serveFlags) options() (cluster.Options, error) {
 	if err != nil {
 		return cluster.Options{}, err
 	}
+	f.remember()
 	o, err := f.optionsWith(settings)
 	hasSource := f.config != "" || f.fromEnv
 	if err != nil || !hasSource || f.dataDir == "" || f.changed("brokers") || f.changed("broker-ids") {

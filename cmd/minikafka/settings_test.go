@@ -30,7 +30,7 @@ func textFile(t *testing.T, text string) string {
 func TestSettingsOfAKafkaBroker(t *testing.T) {
 	t.Parallel()
 	p := newPlace(t)
-	cmd := p.command("serve", "--from-env", "--config", textFile(t, `node.id = 5
+	cmd := p.command("serve", "--from-env", "--fresh", "--config", textFile(t, `node.id = 5
 listeners=CONTROLLER://127.0.0.1:0, outer://127.0.0.1:0, INNER://127.0.0.1:0
 controller.listener.names=CONTROLLER
 listener.security.protocol.map=OUTER:sasl_plaintext, INNER:SASL_PLAINTEXT

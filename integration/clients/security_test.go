@@ -59,7 +59,9 @@ func TestSecurity(t *testing.T) {
 }
 
 func authenticate(t *testing.T, begin func(*testing.T, *minikafka.Cluster, login) sender) {
-	c := minikafka.Start(t, minikafka.Brokers(3), minikafka.Topic(topic, 1), minikafka.TLS(), minikafka.User("alice", "secret"), minikafka.RequireNoLoss())
+	mechanisms := []string{"PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512", "OAUTHBEARER"}
+	c := minikafka.Start(t, minikafka.Brokers(3), minikafka.Topic(topic, 1), minikafka.TLS(), minikafka.User("alice", "secret"), minikafka.RequireNoLoss(),
+		minikafka.Config("sasl.enabled.mechanisms", strings.Join(mechanisms, ","))) // Some clients make unsigned tokens.
 	refused := make(chan struct{}, 1)
 	c.Fault(faults.Fault{APIs: []string{"SASLAuthenticate"}, Count: faults.Always, Handle: func(q *faults.Request) (kmsg.Response, error) {
 		answer, err := q.Work()
@@ -71,7 +73,6 @@ func authenticate(t *testing.T, begin func(*testing.T, *minikafka.Cluster, login
 		}
 		return answer, err
 	}})
-	mechanisms := []string{"PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512", "OAUTHBEARER"}
 	var clients []sender
 	for _, m := range mechanisms {
 		s := begin(t, c, login{m, "secret"})

@@ -46,9 +46,11 @@ type Options struct {
 	SafeCommits bool
 	// AcceptLoss opens DataDir even if missing files or older copies have lost records.
 	AcceptLoss bool
+	// DropProtection opens DataDir even if its last start required logins or enforced ACLs, and this one does not.
+	DropProtection bool
 	// FirstProducerID is the lowest producer id that brokers hand out. Raise it if producers outlive an earlier cluster
-	// at the same address: with the id of a new producer, their records would be dropped as resends. It has no effect
-	// with DataDir, which remembers its ids.
+	// at the same address: with the id of a new producer, their records would be dropped as resends. A DataDir keeps
+	// the value of its first start.
 	FirstProducerID uint32
 	// OnDisk puts temporary files into a directory of their own, which [Cluster.DataDir] returns.
 	// Without it they have no names on Linux, and disappear even if the process is killed.

@@ -17,11 +17,11 @@ var (
 )
 
 // Section returns the first of the named sections that a file has, as a value for sasl.jaas.config, or "". It fills in ${name}
-// from Java's system properties. The warnings say where the file may not be read as its author means it. They quote no value.
-func Section(file string, properties map[string]string, names ...string) (config string, warnings []string) {
+// from Java's system properties. It refuses what Java refuses, and its errors quote no value.
+func Section(file string, properties map[string]string, names ...string) (config string, err error) {
 	all := tokens(file, quotedOrComment)
-	if warning := checkSyntax(all); warning != "" {
-		warnings = append(warnings, warning)
+	if err := checkSyntax(all); err != nil {
+		return "", err
 	}
 	var words []string
 	for _, t := range section(all, names) {
@@ -30,13 +30,12 @@ func Section(file string, properties map[string]string, names ...string) (config
 			continue
 		}
 		value, missing := expand(unquote(t.value), properties)
-		for _, name := range missing {
-			warnings = append(warnings, fmt.Sprintf("line %d: %q has no value, and stays as it is: add %q to KAFKA_OPTS",
-				t.line, "${"+name+"}", "-D"+name+"=VALUE"))
+		if len(missing) > 0 {
+			return "", fmt.Errorf("line %d: %q has no value: add %q to KAFKA_OPTS", t.line, "${"+missing[0]+"}", "-D"+missing[0]+"=VALUE")
 		}
 		words = append(words, t.name+`="`+escapes.Replace(value)+`"`)
 	}
-	return strings.Join(words, " "), warnings
+	return strings.Join(words, " "), nil
 }
 
 // section returns the tokens between the braces of the first named section that has any.
@@ -117,26 +116,26 @@ func (t token) kind() string {
 	return t.name
 }
 
-// checkSyntax describes the first mistake in a file, or returns "".
-func checkSyntax(all []token) string {
+// checkSyntax returns the first mistake in a file.
+func checkSyntax(all []token) error {
 	at := atSection
 	seen := map[string]bool{}
 	for _, t := range all {
 		next, fits := grammar[at][t.kind()]
 		switch {
 		case strings.HasPrefix(t.name, "#"):
-			return fmt.Sprintf("line %d: # does not begin a comment, so the rest of the line counts: write // instead", t.line)
+			return fmt.Errorf("line %d: # does not begin a comment: write // instead", t.line)
 		case !fits:
-			return fmt.Sprintf("line %d may be misread: correct it, because Kafka expects %s there", t.line, at)
+			return fmt.Errorf("line %d: Kafka expects %s there", t.line, at)
 		case at == atSection && seen[unquote(t.name)]:
-			return fmt.Sprintf("line %d: this section replaces an earlier one of the same name, which Kafka refuses: remove one", t.line)
+			return fmt.Errorf("line %d: an earlier section has the same name: remove one", t.line)
 		case at == atSection:
 			seen[unquote(t.name)] = true
 		}
 		at = next
 	}
 	if at != atSection {
-		return fmt.Sprintf("its last section has no end: complete it, because Kafka expects %s there", at)
+		return fmt.Errorf("its last section has no end: Kafka expects %s there", at)
 	}
-	return ""
+	return nil
 }

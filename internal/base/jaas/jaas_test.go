@@ -13,8 +13,8 @@ var properties = map[string]string{"p": "secret", "odd": `a"\n${p}`, "empty": ""
 
 func server(options string) string { return "KafkaServer {\n a.Plain required\n" + options + ";\n};" }
 
-// files has what Java 17 reads from each file. It refuses those with a warning.
-var files = []struct{ text, options, warning string }{
+// files has what Java 17 reads from each file. It refuses those with an error.
+var files = []struct{ text, options, err string }{
 	{server(`a="${p}" b="x${p}${empty}y"`), "a:secret b:xsecrety", ""},
 	{server(`a="${odd}"`), `a:a"\n${p}`, ""},
 	{server(`a="${{p}}" b="${p" c="$p" "${p}"=d`), "${p}:d a:${{p}} b:${p c:$p", ""},
@@ -27,28 +27,28 @@ var files = []struct{ text, options, warning string }{
 	{`Client { a.Plain required c="KafkaServer { d=e }"; };` + server("a=b"), "a:b", ""},
 	{server("a=b") + "/* " + server("c=d"), "a:b", ""},
 
-	{server(`a="${q}"`), "a:${q}", `line 3: "${q}" has no value`},
-	{server(`a="${empty}"`), "a:${empty}", `"-Dempty=VALUE"`},
-	{server("a=b\r# c=secret"), "a:b c:secret", "line 4: # does not begin a comment"},
-	{server("a=123"), "a:123", `line 3 may be misread: correct it, because Kafka expects name="value"`},
-	{server("a='secret'"), "a:secret", "line 3"},
-	{server("a=my secret"), "a:my", "line 3"},
-	{server(`a="secret`), "a:secret;", "line 3"},
-	{server("a=b;\nc=d"), "a:b c:d", "line 4"},
-	{server("a=b") + server("c=d"), "c:d", "replaces an earlier one"},
-	{"KafkaServer { a.Plain required a=b;", "a:b", "has no end"},
+	{server(`a="${q}"`), "", `line 3: "${q}" has no value`},
+	{server(`a="${empty}"`), "", `"-Dempty=VALUE"`},
+	{server("a=b\r# c=secret"), "", "line 4: # does not begin a comment"},
+	{server("a=123"), "", `line 3: Kafka expects name="value"`},
+	{server("a='secret'"), "", "line 3"},
+	{server("a=my secret"), "", "line 3"},
+	{server(`a="secret`), "", "line 3"},
+	{server("a=b;\nc=d"), "", "line 4"},
+	{server("a=b") + server("c=d"), "", "has the same name"},
+	{"KafkaServer { a.Plain required a=b;", "", "has no end"},
 }
 
 func TestSection(t *testing.T) {
 	t.Parallel()
 	for _, f := range files {
-		config, warnings := jaas.Section(f.text, properties, "other.KafkaServer", "KafkaServer")
+		config, err := jaas.Section(f.text, properties, "other.KafkaServer", "KafkaServer")
 		if got := fmt.Sprint(jaas.Options(config)); got != "map["+f.options+"]" {
 			t.Errorf("%q has the options %q, want %q", f.text, got, f.options)
 		}
-		said := strings.Join(warnings, "\n")
-		if !strings.Contains(said, f.warning) || (said == "") != (f.warning == "") || strings.Contains(said, "secret") {
-			t.Errorf("%q has the warnings %q, want %q", f.text, said, f.warning)
+		said := fmt.Sprint(err)
+		if !strings.Contains(said, f.err) || (err == nil) != (f.err == "") || strings.Contains(said, "secret") {
+			t.Errorf("%q has the error %q, want %q", f.text, said, f.err)
 		}
 	}
 }
@@ -75,7 +75,7 @@ func FuzzSection(f *testing.F) {
 		f.Add(file.text)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
-		jaas.Section(text, properties, "KafkaServer")
+		_, _ = jaas.Section(text, properties, "KafkaServer")
 		config, _ := jaas.Section(server(`a="x${p}"`), map[string]string{"p": text}, "KafkaServer")
 		if got := jaas.Options(config)["a"]; got != "x"+text {
 			t.Errorf("%q has become %q", text, got)

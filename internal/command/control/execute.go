@@ -19,6 +19,11 @@ import (
 
 // Executor executes requests.
 type Executor struct {
+	// TopicDefaults are for topics create. RefusesExpired lets produce refuse records that retention would delete at once.
+	// Only a user's own serve sets them, before the first request.
+	TopicDefaults  TopicDefaults
+	RefusesExpired bool
+
 	cluster cluster.Cluster
 	stage   *engine.Stage
 

@@ -220,6 +220,13 @@ func TestTable(t *testing.T) {
 	}
 }
 
+func TestHoldOfATopicThatWasCreatedAgain(t *testing.T) {
+	script(t, newExecutor(t),
+		"hold orders/0", "topics delete orders", "topics create orders", "hold orders/0", "status -> held", "release orders/0",
+		"hold orders/0", "topics delete orders", "topics create orders", "release orders/0 -> failed: orders/0 is not held",
+	)
+}
+
 func TestParseTopics(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{
@@ -233,6 +240,7 @@ func TestParseTopics(t *testing.T) {
 		all, err := ParseTopics(text)
 		got := ""
 		for _, topic := range all {
+			topic = TopicDefaults{}.Fill(topic)
 			got += fmt.Sprint(topic.Name+" ", topic.Partitions, topic.ReplicationFactor, topic.Replicas, topic.Configs, ";")
 		}
 		if got != want || (err != nil) != (want == "") {

@@ -4,8 +4,10 @@ import (
 	"cmp"
 	"fmt"
 	"math"
+	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/spf13/pflag"
 
@@ -28,6 +30,7 @@ crash can lose them. If the command fails, its last records may have been writte
 
 func produceFlags(flags *pflag.FlagSet, req *Request) {
 	flags.StringVar(&req.Acks, "acks", acksAll, "all, or 1 to wait for the leader only")
+	flags.BoolVar(&req.AllowExpired, "allow-expired", false, "write records even if they are so old that retention deletes them at once")
 }
 
 // The values of --acks.
@@ -81,7 +84,7 @@ type Target struct {
 	Produced
 	Partitions, MaxBatchBytes int
 	Compacted                 bool
-	// RetentionMs is the age, by a record's own time, at which it is deleted; 0 if it never is.
+	// RetentionMs is the age, by a record's own time, at which it is deleted; 0 if it never is, or the cluster refuses such records.
 	RetentionMs int64
 	// TakesLargeBatches is set for minikafka's own brokers. Others get the records in a request, whose limit is not known.
 	TakesLargeBatches bool
@@ -111,7 +114,7 @@ func (e *Executor) Place(topic string, key []byte) (int32, error) {
 	return partitioner.OfKey(key, partitions), nil
 }
 
-func (e *Executor) target(none Produced) (Target, error) {
+func (e *Executor) target(req Request, none Produced) (Target, error) {
 	partitions, err := e.partitions(none.Topic)
 	if err != nil {
 		return Target{}, err
@@ -133,11 +136,43 @@ func (e *Executor) target(none Produced) (Target, error) {
 		BeforeMs: timeLimit(all, "message.timestamp.before.max.ms"),
 		AfterMs:  timeLimit(all, "message.timestamp.after.max.ms"),
 	}
-	if strings.Contains(all[cleanupPolicy], "delete") {
-		ms, _ := strconv.ParseInt(all["retention.ms"], 10, 64)
-		t.RetentionMs = max(0, ms)
+	if !e.refusesExpired(req) {
+		t.RetentionMs = retentionMs(all)
 	}
 	return t, nil
+}
+
+// retentionMs returns the age, by a record's own time, at which a topic with these configs deletes it, or 0 if it never does.
+func retentionMs(configs map[string]string) int64 {
+	if configs["message.timestamp.type"] == "LogAppendTime" || !strings.Contains(configs[cleanupPolicy], "delete") {
+		return 0
+	}
+	ms, _ := strconv.ParseInt(configs["retention.ms"], 10, 64)
+	return max(0, ms)
+}
+
+func (e *Executor) refusesExpired(req Request) bool { return e.RefusesExpired && !req.AllowExpired }
+
+// checkRetention refuses a batch that retention would delete at once. Retention deletes only whole batches at the start
+// of a log, so one recent record in the batch or before it keeps all of them.
+func (e *Executor) checkRetention(req Request, topic string, partition int32) error {
+	getsTimeOfNow := func(r cluster.Record) bool { return r.Timestamp.UnixMilli() < 0 }
+	if !e.refusesExpired(req) || len(req.Records) == 0 || slices.ContainsFunc(req.Records, getsTimeOfNow) {
+		return nil
+	}
+	configs, _ := e.stage.TopicConfigs(topic) // Without them, the write reports what is wrong.
+	limitMs := retentionMs(configs)
+	oldestMs := time.Now().UnixMilli() - limitMs
+	isRecent := func(r cluster.Record) bool { return r.Timestamp.UnixMilli() >= oldestMs }
+	if limitMs == 0 || slices.ContainsFunc(req.Records, isRecent) {
+		return nil
+	}
+	if recent, err := e.OffsetAt(req.Context(), topic, partition, oldestMs); err != nil || recent >= 0 {
+		return err
+	}
+	return fmt.Errorf("retention would delete these records at once, because they are older than retention.ms=%d: "+
+		"to keep them, run minikafka topics alter %s --set retention.ms=-1, or leave out their times; to write them anyway, add --allow-expired",
+		limitMs, topic)
 }
 
 // produce writes records as one batch.
@@ -153,11 +188,14 @@ func (e *Executor) produce(req Request) (string, any, error) {
 	if _, err := e.cluster.Partition(done.Topic, done.Partition); err != nil {
 		return "", nil, err
 	}
+	if err := e.checkRetention(req, done.Topic, done.Partition); err != nil {
+		return "", nil, err
+	}
 	switch acks := strings.ToLower(strings.TrimSpace(req.Acks)); {
 	case acks != acksAll && acks != "-1" && acks != acksLeader:
 		err = badRequest("--acks %q: choose all or 1", req.Acks)
 	case len(req.Records) == 0:
-		t, err := e.target(done)
+		t, err := e.target(req, done)
 		return "", t, err
 	case acks != acksLeader:
 		done.First, err = e.cluster.Produce(done.Topic, done.Partition, req.Records...)

@@ -17,7 +17,9 @@ const topicHelp = `A topic is written in one of these ways, and commas separate 
     orders:6:2:compact           the same with a cleanup.policy
     orders:6,retention.ms=1000   with configs; put a value with commas in brackets, as in name=[a,b]
     orders=0:1,1:2,2:0           3 partitions with these replicas: brokers 0 and 1 have partition 0,
-                                 and broker 0 leads it`
+                                 and broker 0 leads it
+
+If you have started serve with num.partitions or default.replication.factor, they replace the numbers that you leave out.`
 
 var (
 	countedTopic = regexp.MustCompile(`^([^:=]+)(?::\+?0*([1-9]\d{0,8})(?::\+?0*([1-9]\d{0,3})(?::(compact|delete))?)?)?$`)
@@ -27,11 +29,20 @@ var (
 	spaces       = regexp.MustCompile(`\s*([,:=])\s*`)
 )
 
-// ParseTopics reads topics to create, as topics create --help describes them.
-func ParseTopics(text string) ([]cluster.Topic, error) { return parseTopics(text, 1, 0) }
+// TopicDefaults are the numbers for topics that name none. With 0, a topic gets one partition, or the cluster's choice of replicas.
+type TopicDefaults struct{ Partitions, Replicas int }
 
-// parseTopics has the numbers for topics that give none.
-func parseTopics(text string, partitions, replicas int) (all []cluster.Topic, err error) {
+// Fill returns a topic of [ParseTopics] with the numbers that it lacks.
+func (d TopicDefaults) Fill(t cluster.Topic) cluster.Topic {
+	if len(t.Replicas) == 0 {
+		t.Partitions = cmp.Or(t.Partitions, d.Partitions, 1)
+		t.ReplicationFactor = cmp.Or(t.ReplicationFactor, d.Replicas)
+	}
+	return t
+}
+
+// ParseTopics reads topics to create, as topics create --help describes them. Numbers that are left out are 0.
+func ParseTopics(text string) (all []cluster.Topic, err error) {
 	for _, word := range wordsOfList.FindAllString(spaces.ReplaceAllString(strings.TrimSpace(text), "$1"), -1) {
 		if len(all) > 0 && extend(&all[len(all)-1], word) {
 			continue
@@ -39,11 +50,9 @@ func parseTopics(text string, partitions, replicas int) (all []cluster.Topic, er
 		name, brokers, _ := strings.Cut(word, "=")
 		t := cluster.Topic{Name: name, Configs: map[string]string{}}
 		if m := countedTopic.FindStringSubmatch(word); m != nil {
-			p, _ := strconv.Atoi(m[2]) // 0 if it is left out
-			r, _ := strconv.Atoi(m[3])
 			t.Name = m[1]
-			t.Partitions = cmp.Or(p, partitions)
-			t.ReplicationFactor = cmp.Or(r, replicas)
+			t.Partitions, _ = strconv.Atoi(m[2])
+			t.ReplicationFactor, _ = strconv.Atoi(m[3])
 			if m[4] != "" {
 				t.Configs[cleanupPolicy] = m[4]
 			}

@@ -9,7 +9,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/minikafka/minikafka/internal/base/lists"
 	"github.com/minikafka/minikafka/internal/command/properties"
 )
 
@@ -140,7 +139,7 @@ func checkPlaceholder(name, value string) error {
 }
 
 // Notes says what an image would do, and minikafka does not, a line each. Call it before [Settings.Apply].
-func (src Source) Notes(s Settings, dataDir string) (notes []string) {
+func (src Source) Notes(s Settings) (notes []string) {
 	for _, variable := range slices.Sorted(maps.Keys(commands)) {
 		if src.Image && src.Env[variable] != "" {
 			notes = append(notes, variable+" is not run, as minikafka has no shell: "+commands[variable])
@@ -150,32 +149,5 @@ func (src Source) Notes(s Settings, dataDir string) (notes []string) {
 	if src.Image && src.find("/docker-entrypoint-initdb.d", "") != "" {
 		notes = append(notes, "the scripts in /docker-entrypoint-initdb.d are not run, as minikafka has no shell: use KAFKA_CREATE_TOPICS and --user")
 	}
-	if dataDir != "" {
-		return notes
-	}
-	if dir := src.volume(s); dir != "" {
-		s.take("log.dirs", "log.dir")
-		notes = append(notes, fmt.Sprintf("%q stays empty, and all records are lost when the cluster ends: to keep them, add --data-dir %[1]q", dir))
-	}
 	return notes
-}
-
-// volumes are where the images keep their records. minikafka's image has none of these directories, unless it is mounted.
-var volumes = []string{"/var/lib/kafka/data", "/var/lib/kafka", "/bitnami/kafka/data", "/bitnami/kafka", "/bitnami", "/kafka"}
-
-// volume returns the directory in which the user expects the records, or "".
-func (src Source) volume(s Settings) string {
-	if dirs := lists.Split(cmp.Or(s["log.dirs"], s["log.dir"])); len(dirs) > 0 {
-		if !strings.HasPrefix(dirs[0], "/tmp/") || src.find(dirs[0], "") != "" {
-			return dirs[0]
-		}
-	}
-	for _, dir := range volumes {
-		entries, err := os.ReadDir(src.Root + dir)
-		leadsToConfig := len(entries) == 1 && strings.HasPrefix(bitnamiConfig, dir+"/"+entries[0].Name())
-		if src.Image && err == nil && !leadsToConfig {
-			return dir
-		}
-	}
-	return ""
 }

@@ -20,6 +20,12 @@ import (
 // ProtocolMap is the config with the protocols of listeners.
 const ProtocolMap = "listener.security.protocol.map"
 
+// ListenVariable is the environment variable with the default of serve's --listen. The image sets it.
+const ListenVariable = "MINIKAFKA_LISTEN"
+
+// impliedListeners is the setting with the listeners that follow from KAFKA_ADVERTISED_LISTENERS, if the user has named none.
+const impliedListeners = "IMPLIED_LISTENERS"
+
 // hosts finds the hosts in a list of listeners.
 var hosts = regexp.MustCompile(`://[^,]*:`)
 
@@ -89,7 +95,7 @@ func (s Settings) listeners() ([]cluster.Listener, error) {
 		return nil, nil
 	}
 	protocols, controllers := s.take(ProtocolMap), lists.Split(strings.ToUpper(s.take("controller.listener.names")))
-	all, err := parseSetting("listeners", cmp.Or(s.take("listeners"), "PLAINTEXT://:9092"), protocols, controllers)
+	all, err := parseSetting("listeners", cmp.Or(s.take("listeners", impliedListeners), "PLAINTEXT://:9092"), protocols, controllers)
 	if err != nil {
 		return nil, err
 	}
@@ -107,6 +113,41 @@ func (s Settings) listeners() ([]cluster.Listener, error) {
 		}
 	}
 	return all, err
+}
+
+// narrow keeps the network away from listeners whose host the user has not named, if they advertise only loopback.
+// usual is the value of [ListenVariable], whose host wins: in a container, published ports arrive on another interface.
+func narrow(listeners []cluster.Listener, usual string) {
+	isRemote := func(address string) bool { return loopbackOf(address) == "" }
+	for _, l := range listeners {
+		if len(l.Advertise) == 0 || slices.ContainsFunc(l.Advertise, isRemote) {
+			return
+		}
+	}
+	if _, address, hasScheme := strings.Cut(usual, "://"); hasScheme {
+		usual = address
+	}
+	first, _, _ := strings.Cut(usual, ",")
+	for i, l := range listeners {
+		host, _, err := net.SplitHostPort(strings.TrimSpace(first))
+		if err != nil {
+			host = loopbackOf(l.Advertise[0])
+		}
+		_, port, _ := net.SplitHostPort(l.Listen[0])
+		listeners[i].Listen = []string{net.JoinHostPort(host, port)}
+	}
+}
+
+// loopbackOf returns the IP address of a host:port on loopback, or "" for any other.
+func loopbackOf(address string) string {
+	host, _, _ := net.SplitHostPort(address)
+	switch {
+	case strings.EqualFold(host, "localhost"):
+		return "127.0.0.1"
+	case net.ParseIP(host).IsLoopback():
+		return host
+	}
+	return ""
 }
 
 // hostName is what clients can resolve. Docker's names may have underscores.

@@ -43,8 +43,7 @@ func (s Settings) Apply(o *cluster.Options, mostReplicas int) (notes []string, e
 	if err := cmp.Or(s.applyIDs(o), s.applyListeners(o), err); err != nil {
 		return nil, err
 	}
-	ofLogins, err := s.applyLoginFile(o)
-	if err := cmp.Or(err, s.addUsers(o.Users)); err != nil {
+	if err := cmp.Or(s.applyLoginFile(o), s.addUsers(o.Users)); err != nil {
 		return nil, err
 	}
 	var unused []string
@@ -61,7 +60,7 @@ func (s Settings) Apply(o *cluster.Options, mostReplicas int) (notes []string, e
 		}
 		o.Configs[name] = s[name]
 	}
-	return slices.Concat(notes, ofLogins, withoutUsers(o), note("lowered to the number of --brokers: ", lowered), note(withoutEffect, unused)), nil
+	return slices.Concat(notes, withoutUsers(o), note("lowered to the number of --brokers: ", lowered), note(withoutEffect, unused)), nil
 }
 
 const withoutEffect = "settings without effect here: "
@@ -183,6 +182,8 @@ func (s Settings) applyIDs(o *cluster.Options) error {
 
 // applyListeners moves --listen and --advertise to the first listener.
 func (s Settings) applyListeners(o *cluster.Options) error {
+	namesListeners := s["listeners"] != ""
+	usual := s.take(ListenVariable)
 	all, err := s.listeners()
 	if err != nil {
 		return err
@@ -196,6 +197,13 @@ func (s Settings) applyListeners(o *cluster.Options) error {
 		}
 		if o.Advertise != nil {
 			all[0].Advertise = o.Advertise
+		}
+		switch {
+		case namesListeners:
+		case o.Listen != nil:
+			narrow(all[1:], usual)
+		default:
+			narrow(all, usual)
 		}
 		o.Listeners, o.Listen, o.Advertise = all, nil, nil
 	}

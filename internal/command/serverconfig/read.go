@@ -94,6 +94,7 @@ func (src Source) readEnvironment(s Settings) error {
 	if src.Image {
 		src.findCopies(s)
 	}
+	s.fill(ListenVariable, src.Env[ListenVariable])
 	if s[loginConfig] != "" {
 		s.fill(javaOptions, src.Env[javaOptions])
 	}
@@ -112,6 +113,9 @@ func (src Source) readVariables(s Settings) (err error) {
 		}
 	}
 	s.separateTopics() // before blanks around the separator are removed
-	s.fill("listeners", hosts.ReplaceAllString(src.Env["KAFKA_ADVERTISED_LISTENERS"], "://:"))
+	if s["listeners"] == "" && src.Env["KAFKA_ADVERTISED_LISTENERS"] != "" {
+		s.take("listeners")
+		s[impliedListeners] = hosts.ReplaceAllString(src.Env["KAFKA_ADVERTISED_LISTENERS"], "://:")
+	}
 	return nil
 }

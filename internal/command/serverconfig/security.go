@@ -48,22 +48,22 @@ func (s Settings) secure(l cluster.Listener) {
 
 func prefixOf(l cluster.Listener) string { return "listener.name." + strings.ToLower(l.Name) + "." }
 
-// applyLoginFile gives each listener with SASL its section of the JAAS file. It returns warnings about the file.
-func (s Settings) applyLoginFile(o *cluster.Options) (notes []string, err error) {
+// applyLoginFile gives each listener with SASL its section of the JAAS file.
+func (s Settings) applyLoginFile(o *cluster.Options) error {
 	path := s.take(loginConfig)
 	system := systemProperties(s.take(javaOptions))
 	listeners := slices.DeleteFunc(slices.Clone(o.Listeners), func(l cluster.Listener) bool { return !l.Protocol.SASL() })
 	if path == "" || len(listeners) == 0 {
-		return nil, nil
+		return nil
 	}
 	text, err := properties.ReadText(path)
 	if err != nil {
-		return nil, fmt.Errorf("the JAAS file in KAFKA_OPTS: %w", err)
+		return fmt.Errorf("the JAAS file in KAFKA_OPTS: %w", err)
 	}
 	for _, l := range listeners {
-		section, warnings := jaas.Section(text, system, strings.ToLower(l.Name)+".KafkaServer", "KafkaServer")
-		for _, warning := range warnings {
-			notes = append(notes, fmt.Sprintf("the JAAS file %s: %s", path, warning))
+		section, err := jaas.Section(text, system, strings.ToLower(l.Name)+".KafkaServer", "KafkaServer")
+		if err != nil {
+			return fmt.Errorf("the JAAS file %s: %w", path, err)
 		}
 		mechanisms := cmp.Or(s[prefixOf(l)+"sasl.enabled.mechanisms"], s["sasl.enabled.mechanisms"])
 		if strings.Contains(strings.ToUpper(mechanisms), "PLAIN") {
@@ -72,8 +72,7 @@ func (s Settings) applyLoginFile(o *cluster.Options) (notes []string, err error)
 			Settings(o.Users).fill(security.ScramLogin(section))
 		}
 	}
-	slices.Sort(notes)
-	return slices.Compact(notes), nil
+	return nil
 }
 
 // systemProperties returns each -Dname=value of Java's options. Kafka's scripts split those at blanks, and keep the quotes in them.

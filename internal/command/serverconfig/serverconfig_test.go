@@ -20,14 +20,7 @@ func describe(t *testing.T, variables string, files map[string]string) string {
 		name, value, _ := strings.Cut(variable, "=")
 		source.Env[name] = strings.NewReplacer("ROOT", filepath.ToSlash(source.Root), "␣", " ").Replace(value)
 	}
-	for name, text := range files {
-		if err := os.MkdirAll(filepath.Dir(source.Root+name), 0o700); err != nil {
-			t.Fatal(err)
-		}
-		if err := os.WriteFile(source.Root+name, []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
-	}
+	writeFiles(t, source.Root, files)
 	s, err := source.Read()
 	if s == nil || err != nil {
 		return fmt.Sprint("no settings: ", err)
@@ -37,7 +30,7 @@ func describe(t *testing.T, variables string, files map[string]string) string {
 	if source.Env["BROKERS"] == "1" {
 		o.Brokers = 1
 	}
-	ofImage := source.Notes(s, source.Env["DATA_DIR"])
+	ofImage := source.Notes(s)
 	notes, err := s.Apply(&o, o.Brokers)
 	if err != nil {
 		return err.Error()
@@ -68,12 +61,12 @@ func TestSettings(t *testing.T) {
 		{"KAFKA_CREATE_TOPICS=a:1:1,b:3:1:compact", nil, "{Name:b Partitions:3 ReplicationFactor:1 Replicas:map[] Configs:map[cleanup.policy:compact]"},
 		{"KAFKA_CREATE_TOPICS=a:1:1:delete␣--config=retention.ms=5␣--config␣segment.ms=6,b:3:1", nil, "Configs:map[cleanup.policy:delete retention.ms:5 segment.ms:6]} {Name:b"},
 		{"KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR=3", nil, "offsets.topic.replication.factor:2"},
-		{"DATA_DIR=d KAFKA_LOG_DIRS=/d KAFKA_A__B___C=1 KAFKA_NUM_IO_THREADS=1 KAFKA_SSL_KEY_PASSWORD=p", nil, `here: a_b-c, log.dirs, num.io.threads, ssl.key.password"]`},
+		{"KAFKA_LOG_DIRS=/d KAFKA_A__B___C=1 KAFKA_NUM_IO_THREADS=1 KAFKA_SSL_KEY_PASSWORD=p", nil, `here: a_b-c, log.dirs, num.io.threads, ssl.key.password"]`},
 		{"VERSION=3.9.1 KAFKA_NODE_ID=1 KAFKA_LOG_MESSAGE_TIMESTAMP_DIFFERENCE_MAX_MS=5", nil, "log.message.timestamp.difference.max.ms:5"},
 		{"VERSION=4.0 KAFKA_NODE_ID=1 KAFKA_LOG_MESSAGE_TIMESTAMP_DIFFERENCE_MAX_MS=5", nil, "without effect here: log.message.timestamp.difference.max.ms"},
 		{"KAFKA_PROCESS_ROLES=controller", nil, "remove this node"},
 		{"KAFKA_CONTROLLER_QUORUM_VOTERS=1@a:1,2@b:1", nil, "does not join the other nodes"},
-		{"KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://[::1]:1", nil, "Listen:[:1] Advertise:[[::1]:1]"},
+		{"KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://[::1]:1", nil, "Listen:[[::1]:1] Advertise:[[::1]:1]"},
 		{"KAFKA_CFG_ADVERTISED_LISTENERS=PLAINTEXT://a:1", nil, "Listen:[:9092] Advertise:[a:1]"},
 		{"KAFKA_ADVERTISED_HOST_NAME=a", nil, "Listen:[:9092] Advertise:[a:9092]"},
 		{"KAFKA_CFG_ZOOKEEPER_CONNECT=z:1", nil, "Listen:[:9092] Advertise:[" + hostname + ":9092]"},
@@ -90,7 +83,7 @@ func TestSettings(t *testing.T) {
 		{sasl + "KAFKA_LISTENER_NAME_SASL_SSL_SSL_CLIENT_AUTH=required", nil, "listener.name.sasl_ssl.ssl.client.auth:required"},
 		{
 			sasl + "KAFKA_OPTS=-Djava.security.auth.login.config=ROOT/jaas",
-			map[string]string{"/jaas": "sasl_ssl.KafkaServer { a.ScramLoginModule required username=a password=\"};\"; };\n// sasl_ssl.KafkaServer {};\nKafkaServer { x };"},
+			map[string]string{"/jaas": "sasl_ssl.KafkaServer { a.ScramLoginModule required username=a password=\"};\"; };\n// sasl_ssl.KafkaServer {};\nKafkaServer { x required; };"},
 			"Users:map[a:};]",
 		},
 		{ssl + "KAFKA_SSL_KEYSTORE_FILENAME=k KAFKA_SSL_KEYSTORE_CREDENTIALS=c", map[string]string{"/etc/kafka/secrets/c": "p\r\n"}, "/etc/kafka/secrets/k ssl.keystore.password:p]"},
@@ -109,7 +102,17 @@ func TestSettings(t *testing.T) {
 		// JAAS files.
 		{sasl + "KAFKA_OPTS=-Dp=a␣" + login + "ROOT/jaas␣-Dp=b=c", placeholder, `user_a="b=c"`},
 		{sasl + `KAFKA_OPTS="` + login + "other␣" + login + `file://ROOT/jaas␣-Dp=b"`, placeholder, `user_a="b"`},
-		{sasl + "KAFKA_OPTS=" + login + "ROOT/jaas", placeholder, `jaas: line 2: \"${p}\" has no value`},
+		{sasl + "KAFKA_OPTS=" + login + "ROOT/jaas", placeholder, `jaas: line 2: "${p}" has no value`},
+
+		// Loopback.
+		{"KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://localhost:1", nil, "Listen:[127.0.0.1:1] Advertise:[localhost:1]"},
+		{"KAFKA_CFG_ADVERTISED_LISTENERS=PLAINTEXT://127.0.0.1:1", nil, "Listen:[127.0.0.1:9092]"},
+		{"KAFKA_ADVERTISED_HOST_NAME=LOCALHOST KAFKA_PORT=1", nil, "Listen:[127.0.0.1:1]"},
+		{"KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://localhost:1 MINIKAFKA_LISTEN=:9092", nil, "Listen:[:1]"},
+		{"KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://localhost:1 MINIKAFKA_LISTEN=10.0.0.1:9092", nil, "Listen:[10.0.0.1:1]"},
+		{"KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://localhost:1 KAFKA_LISTENERS=PLAINTEXT://:1", nil, "Listen:[:1]"},
+		{"KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://localhost:1,SSL://kafka:5", nil, "Listen:[:1]"},
+		{"KAFKA_NODE_ID=1 MINIKAFKA_LISTEN=:9092", nil, "} []"},
 
 		// Ports.
 		{two + "A://:1,B://:2", nil, "2 apart: A on :1,:3; B on :2,:4"},
@@ -131,26 +134,22 @@ func TestSettings(t *testing.T) {
 		{sasl + "KAFKA_CLIENT_PASSWORDS_FILE=ROOT/p KAFKA_BROKER_USER=b KAFKA_BROKER_PASSWORD=2", map[string]string{"/p": "1\n"}, "Users:map[b:2 user:1]"},
 		{sasl + "KAFKA_CLIENT_PASSWORDS_FILE=ROOT/p", nil, "KAFKA_CLIENT_PASSWORDS_FILE: "},
 		{sasl + generated + "KAFKA_CLIENT_USERS=a KAFKA_CLIENT_PASSWORDS=1", nil, "Users:map[a:1]"},
-		{sasl + generated, map[string]string{"/bitnami/kafka/config/kafka_jaas.conf": "KafkaServer {x};"}, "plain.sasl.jaas.config:x"},
+		{sasl + generated, map[string]string{"/bitnami/kafka/config/kafka_jaas.conf": "KafkaServer {x required;};"}, "plain.sasl.jaas.config:x"},
 		{
 			sasl + "KAFKA_SASL_ENABLED_MECHANISMS=SCRAM-SHA-256",
-			map[string]string{"/bitnami/kafka/config/kafka_jaas.conf": "KafkaServer {a.ScramLoginModule required username=a password=1;};"},
+			map[string]string{"/bitnami/kafka/config/kafka_jaas.conf": "KafkaServer {a.ScramLoginModule required username=a password=\"1\";};"},
 			"Users:map[a:1]",
 		},
-		{sasl + "KAFKA_MOUNTED_CONF_DIR=/c", map[string]string{"/c/kafka_jaas.conf": "KafkaServer {x};"}, "plain.sasl.jaas.config:x"},
+		{sasl + "KAFKA_MOUNTED_CONF_DIR=/c", map[string]string{"/c/kafka_jaas.conf": "KafkaServer {x required;};"}, "plain.sasl.jaas.config:x"},
 		{sasl + "KAFKA_OPTS=-Djava.security.auth.login.config=ROOT/jaas", nil, "the JAAS file in KAFKA_OPTS"},
 		{sasl + "KAFKA_TLS_SASL_SSL_CLIENT_AUTH=required", nil, "listener.name.sasl_ssl.ssl.client.auth:required"},
 
-		// Other nodes, and volumes.
+		// Other nodes.
 		{zk + "BROKERS=1 KAFKA_BROKER_ID=1 KAFKA_ADVERTISED_HOST_NAME=10.0.0.2", nil, `} ["settings without effect`},
 		{zk + "BROKERS=1 KAFKA_BROKER_ID=2", nil, "(broker.id=2), but this cluster does not join the other nodes: keep one node"},
 		{zk + "BROKERS=1 KAFKA_ADVERTISED_HOST_NAME=kafka-2 KAFKA_MIN_INSYNC_REPLICAS=2", nil, "(the host kafka-2, several replicas)"},
 		{zk + "BROKERS=1 KAFKA_ADVERTISED_HOST_NAME=kafka1", nil, `} ["settings without effect`},
 		{"BROKERS=1 KAFKA_ZOOKEEPER_CONNECT=a:1,b:1", nil, "(several ZooKeeper servers)"},
-		{"KAFKA_LOG_DIRS=/d", nil, `add --data-dir \"/d\""]`},
-		{"KAFKA_LOG_DIRS=/tmp/d", nil, `} ["settings without effect`},
-		{"KAFKA_NODE_ID=1", map[string]string{"/bitnami/kafka/data/meta.properties": ""}, `\"/bitnami/kafka/data\" stays empty`},
-		{"KAFKA_NODE_ID=1", map[string]string{"/bitnami/kafka/config/log4j.properties": ""}, "} []"},
 	} {
 		if got := describe(t, c.variables, c.files); !strings.Contains(got, c.want) {
 			t.Errorf("%s: want %s in\n%s", c.variables, c.want, got)

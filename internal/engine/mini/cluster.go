@@ -195,8 +195,7 @@ func (c *Cluster) start(acceptLoss bool) (err error) {
 		err = c.startBrokers(starting)
 	}
 	if err == nil && c.files.data != nil {
-		c.files.data.Brokers = c.layout.ids()
-		err = c.files.data.Save()
+		err = c.stored().record()
 	}
 	if err != nil {
 		return err

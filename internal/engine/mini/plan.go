@@ -50,7 +50,7 @@ func (l *layout) warn(format string, args ...any) {
 // plan checks the options. Its errors wrap ErrOption.
 func plan(o cluster.Options) (*layout, error) {
 	o = withTrimmedConfigs(o)
-	l := &layout{asked: o, wait: cmp.Or(o.WaitTimeout, o.Timings.Wait)}
+	l := &layout{asked: o, wait: cmp.Or(o.WaitTimeout, o.Timings.Wait), firstProducerID: o.FirstProducerID}
 	switch {
 	case max(o.Brokers, len(o.BrokerIDs)) > limits.Brokers:
 		return nil, badOption("%d brokers: a cluster has at most %d", max(o.Brokers, len(o.BrokerIDs)), limits.Brokers)
@@ -316,6 +316,7 @@ func (l *layout) planStatic(o cluster.Options, layers []map[string]string) error
 	for i := range l.brokers {
 		b := &l.brokers[i]
 		b.Static = merged(common, o.BrokerConfigs[b.ID])
+		b.UnsignedTokens = l.withUnsignedTokens(merged(o.Configs, o.BrokerConfigs[b.ID]))
 		b.FitReplicas = o.FitReplicas
 		if err := configs.CheckTogether(b.Static); err != nil {
 			return badOption("broker %d: %v", b.ID, err)
@@ -325,13 +326,10 @@ func (l *layout) planStatic(o cluster.Options, layers []map[string]string) error
 			return err
 		}
 	}
-	l.added = broker.Config{Users: o.Users, Tokens: l.tokens, Static: common, FitReplicas: o.FitReplicas}
+	l.added = broker.Config{Users: o.Users, Tokens: l.tokens, UnsignedTokens: l.withUnsignedTokens(o.Configs), Static: common, FitReplicas: o.FitReplicas}
 	l.added.Timing, err = brokerTiming(o.Timings, common, o.Configs)
 	if err != nil {
 		return err
-	}
-	if o.DataDir == "" {
-		l.firstProducerID = o.FirstProducerID
 	}
 	l.controller.Static = merged(common, o.ControllerConfigs)
 	timing, err := brokerTiming(o.Timings, l.controller.Static, merged(o.Configs, o.ControllerConfigs))

@@ -3,6 +3,7 @@ package mini
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"slices"
@@ -51,6 +52,9 @@ func (s storedCluster) adopt(o cluster.Options) (id string, brokers []broker.Con
 		return "", nil, fmt.Errorf("%w: %s has feature levels that Kafka %s does not support (%s): set the option KafkaVersion to %s, or choose another directory",
 			cluster.ErrDataDir, s.dir, s.layout.release.Name, tooNew, release.OldestFor(d.Image.Features))
 	}
+	if err := s.checkProtection(); err != nil && !o.DropProtection {
+		return "", nil, err
+	}
 	s.layout.stored, d.Authority, err = security.KeepAuthority(d.Authority)
 	if err != nil {
 		return "", nil, fmt.Errorf("%w: %s: %w", cluster.ErrDataDir, s.dir, err)
@@ -67,7 +71,28 @@ func (s storedCluster) adopt(o cluster.Options) (id string, brokers []broker.Con
 	if d.Repair != "" {
 		s.advice.Warn(d.Repair)
 	}
-	return id, brokers, d.Prepare()
+	if err := d.Prepare(); err != nil {
+		return "", nil, err
+	}
+	return id, brokers, s.keepFirstProducerID()
+}
+
+// keepFirstProducerID stores the option before any broker joins a new directory. Later starts take the stored value.
+func (s storedCluster) keepFirstProducerID() error {
+	if len(s.data.Members()) > 0 {
+		s.layout.firstProducerID = s.data.LastStart.FirstProducerID
+		return nil
+	}
+	s.data.LastStart.FirstProducerID = s.layout.firstProducerID
+	return s.data.SaveLastStart()
+}
+
+// record stores the options of a start whose brokers are running. No client has been served yet.
+func (s storedCluster) record() error {
+	s.data.Brokers = s.layout.ids()
+	s.data.LastStart.Topics = s.layout.namedConfigs()
+	s.data.LastStart.Protection = s.layout.protection()
+	return errors.Join(s.data.Save(), s.data.SaveLastStart())
 }
 
 // members returns the brokers to start. With the options of the last start, these are the stored
@@ -124,8 +149,11 @@ func (s storedCluster) progress(broker int32, id log.PartitionID) log.Progress {
 func (c *Cluster) reopenController(ctx context.Context, acceptLoss bool) error {
 	ctx, cancel := context.WithTimeout(ctx, c.stage.Patience)
 	defer cancel()
-	// This comes first, because it clears the last known leaders, which Reopen sets.
+	// These come first, because a new min.insync.replicas clears the last known leaders, which Reopen sets.
 	if err := c.applyMinISR(ctx); err != nil {
+		return err
+	}
+	if err := c.applyTopicConfigs(ctx); err != nil {
 		return err
 	}
 	stored := c.stored()

@@ -3,6 +3,7 @@ package mini
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -32,10 +33,21 @@ func (c *Cluster) applyMinISR(ctx context.Context) error {
 	if !isStored || asked == "" || asked == last || asked == stored {
 		return nil
 	}
-	change := &election.AlterConfigs{Resources: []election.ResourceChange{{
+	err := c.alterAtStart(ctx, election.ResourceChange{
 		Resource: election.ConfigResource{IsBroker: true, Broker: -1},
 		Changes:  []election.ConfigChange{{Name: minISR, Op: election.OpSet, Value: &asked}},
-	}}}
+	})
+	if err != nil {
+		return fmt.Errorf("minikafka: set %s: %w", minISR, err)
+	}
+	return nil
+}
+
+// alterAtStart changes configs while no broker is running yet.
+func (c *Cluster) alterAtStart(ctx context.Context, changes ...election.ResourceChange) error {
+	if len(changes) == 0 {
+		return nil
+	}
 	var results []error
 	err := c.stage.Await(ctx, "an active controller", func() bool {
 		n := c.nodes.activeController()
@@ -43,20 +55,14 @@ func (c *Cluster) applyMinISR(ctx context.Context) error {
 			return false
 		}
 		var failed error
-		results, failed = n.controlling().AlterConfigs(ctx, change)
+		results, failed = n.controlling().AlterConfigs(ctx, &election.AlterConfigs{Resources: changes})
 		return failed == nil
 	})
-	if err == nil {
-		err = results[0]
-	}
-	if err != nil {
-		return fmt.Errorf("minikafka: set %s: %w", minISR, err)
-	}
-	return nil
+	return cmp.Or(err, errors.Join(results...))
 }
 
 // warnOfOptions warns of options that the stored cluster overrides, and of protection that it no longer has.
-// current is the metadata with the effect of applyMinISR, or nil.
+// current is the metadata with the configs that this start has changed, or nil.
 func (s storedCluster) warnOfOptions(current *election.Image, topicConfigs func(string) (map[string]string, error)) {
 	stored := cmp.Or(current, s.data.Image)
 	warnings := slices.Concat(

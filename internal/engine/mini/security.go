@@ -11,13 +11,14 @@ import (
 	"time"
 
 	"github.com/minikafka/minikafka/election"
+	"github.com/minikafka/minikafka/internal/protocol/configs"
 	"github.com/minikafka/minikafka/internal/protocol/security"
 	"github.com/minikafka/minikafka/server/cluster"
 )
 
 // planSecurity returns the configs that follow from the listeners and users.
 func (l *layout) planSecurity(o cluster.Options) (map[string]string, error) {
-	configs := map[string]string{}
+	static := map[string]string{}
 	var err error
 	l.tokens, err = security.NewTokenIssuer()
 	if err != nil {
@@ -31,7 +32,7 @@ func (l *layout) planSecurity(o cluster.Options) (map[string]string, error) {
 		for _, x := range b.Listeners {
 			secure = secure || x.Protocol.TLS()
 			if x.Protocol.SASL() {
-				configs[enabledMechanisms] = strings.Join(mechanisms, ",")
+				static[enabledMechanisms] = strings.Join(mechanisms, ",")
 			}
 			for _, address := range []string{x.Listen, x.Advertise} {
 				if host, _, err := net.SplitHostPort(address); err == nil && host != "" {
@@ -42,7 +43,7 @@ func (l *layout) planSecurity(o cluster.Options) (map[string]string, error) {
 	}
 	own := func(name string) bool { return strings.HasPrefix(name, "ssl.keystore.") }
 	if !secure || slices.ContainsFunc(slices.Collect(maps.Keys(o.Configs)), own) {
-		return configs, nil
+		return static, nil
 	}
 	l.authority = l.stored
 	if l.authority == nil {
@@ -52,7 +53,18 @@ func (l *layout) planSecurity(o cluster.Options) (map[string]string, error) {
 		}
 	}
 	certificates, err := l.authority.Configs(slices.Sorted(maps.Keys(hosts))...)
-	return merged(configs, certificates), err
+	return merged(static, certificates), err
+}
+
+// withUnsignedTokens returns the listeners for which the user's own configs enable OAUTHBEARER.
+func (l *layout) withUnsignedTokens(own map[string]string) (names []string) {
+	for _, x := range l.brokers[0].Listeners {
+		enabled := configs.BrokerValues{Static: own}.Listener(x.Name).List(enabledMechanisms)
+		if slices.Contains(enabled, "OAUTHBEARER") {
+			names = append(names, x.Name)
+		}
+	}
+	return names
 }
 
 // ClientTLS implements [cluster.Cluster].

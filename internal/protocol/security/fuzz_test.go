@@ -31,7 +31,7 @@ func FuzzMechanisms(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, text []byte) {
 		for name, m := range map[string]security.Mechanism{
-			"PLAIN": plain, "SCRAM": security.NewScram(security.ScramSHA256, users), "OAUTHBEARER": issuer.NewBearer(),
+			"PLAIN": plain, "SCRAM": security.NewScram(security.ScramSHA256, users), "OAUTHBEARER": issuer.NewBearer(true),
 		} {
 			for _, token := range bytes.SplitN(text, []byte{0xff}, 3) {
 				answer, client, err := m.Next(token)

@@ -5,6 +5,7 @@ import (
 	"crypto/elliptic"
 	"crypto/rand"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"math"
 	"regexp"
@@ -12,6 +13,9 @@ import (
 
 	"github.com/golang-jwt/jwt/v5"
 )
+
+// ErrUnsigned is the refusal of a token without a signature, which anybody can make.
+var ErrUnsigned = errors.New("security: the token has no signature")
 
 // TokenIssuer signs the OAuth tokens of one cluster.
 type TokenIssuer struct{ key *ecdsa.PrivateKey }
@@ -45,15 +49,18 @@ func (c *tokenClaims) GetExpirationTime() (*jwt.NumericDate, error) {
 	return &jwt.NumericDate{Time: time.Unix(int64(whole), int64(fraction*1e9)).Round(time.Millisecond)}, nil
 }
 
-// check returns the client of a token. Like Kafka by default it accepts tokens without a
-// signature (OAuthBearerUnsecuredValidatorCallbackHandler), but no others that it has not signed.
-func (i *TokenIssuer) check(token string) (*Client, error) {
+// check returns the client of a token. It accepts its own tokens, and with admitsUnsigned also those without a
+// signature, as Kafka does once the mechanism is enabled (OAuthBearerUnsecuredValidatorCallbackHandler).
+func (i *TokenIssuer) check(token string, admitsUnsigned bool) (*Client, error) {
 	claims := tokenClaims{}
 	_, err := jwt.ParseWithClaims(token, &claims, func(t *jwt.Token) (any, error) {
-		if t.Method == jwt.SigningMethodNone {
+		switch {
+		case t.Method != jwt.SigningMethodNone:
+			return &i.key.PublicKey, nil
+		case admitsUnsigned:
 			return jwt.UnsafeAllowNoneSignatureType, nil
 		}
-		return &i.key.PublicKey, nil
+		return nil, ErrUnsigned
 	}, jwt.WithValidMethods([]string{"ES256", "none"}), jwt.WithExpirationRequired(), jwt.WithIssuedAt())
 	if err == nil && claims.Subject == "" {
 		err = fmt.Errorf("%w: the token has no subject", ErrRefused)
@@ -72,7 +79,8 @@ var bearerMessage = regexp.MustCompile(`^n,(?:a=([^,]+))?,\x01(?:[A-Za-z]+=[^\x0
 
 // bearerExchange is an exchange of OAUTHBEARER with one client (OAuthBearerSaslServer).
 type bearerExchange struct {
-	issuer *TokenIssuer
+	issuer         *TokenIssuer
+	admitsUnsigned bool
 	// refused is what is wrong with the token. The client has been told that it is invalid, and must confirm that.
 	refused error
 }
@@ -89,7 +97,7 @@ func (b *bearerExchange) Next(token []byte) ([]byte, *Client, error) {
 	if m == nil {
 		return nil, nil, fmt.Errorf("%w: not a message of OAUTHBEARER", ErrRefused)
 	}
-	client, err := b.issuer.check(string(m[2]))
+	client, err := b.issuer.check(string(m[2]), b.admitsUnsigned)
 	b.refused = err
 	if err != nil {
 		return []byte(invalidToken), nil, nil //nolint:nilerr // The client's confirmation gets the error.
@@ -102,4 +110,6 @@ func (b *bearerExchange) Next(token []byte) ([]byte, *Client, error) {
 }
 
 // NewBearer begins an exchange of OAUTHBEARER.
-func (i *TokenIssuer) NewBearer() Mechanism { return &bearerExchange{issuer: i} }
+func (i *TokenIssuer) NewBearer(admitsUnsigned bool) Mechanism {
+	return &bearerExchange{issuer: i, admitsUnsigned: admitsUnsigned}
+}

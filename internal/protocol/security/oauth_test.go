@@ -20,7 +20,7 @@ func TestATokenIsValidToTheMillisecond(t *testing.T) {
 		logIn := func(claims string) *security.Client {
 			encode := base64.RawURLEncoding.EncodeToString
 			token := encode([]byte(`{"alg":"none"}`)) + "." + encode([]byte(claims)) + "."
-			_, client, _ := issuer.NewBearer().Next([]byte("n,,\x01auth=Bearer " + token + "\x01\x01"))
+			_, client, _ := issuer.NewBearer(true).Next([]byte("n,,\x01auth=Bearer " + token + "\x01\x01"))
 			return client
 		}
 		if logIn(`{"sub":"alice"}`) != nil {

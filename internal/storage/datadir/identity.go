@@ -47,14 +47,14 @@ func NewID() string {
 	}
 }
 
-func (i Identity) encode() []byte {
-	text, _ := json.MarshalIndent(i, "", "  ") // never fails
+func encode(content any) []byte {
+	text, _ := json.MarshalIndent(content, "", "  ") // never fails
 	return append(text, '\n')
 }
 
 func (i Identity) sum() uint32 {
 	i.Checksum = 0
-	return crc32.ChecksumIEEE(i.encode())
+	return crc32.ChecksumIEEE(encode(i))
 }
 
 // ReadIdentity reads the cluster.json of a directory.
@@ -100,8 +100,13 @@ func (d *Dir) checkIdentity() (err error) {
 func (d *Dir) Save() error {
 	d.Version = identityVersion
 	d.Checksum = d.sum()
-	if old, _ := limits.ReadSmallFile(d.path(identityFile)); bytes.Equal(old, d.encode()) {
+	return d.update(identityFile, encode(d.Identity))
+}
+
+// update writes a small file if its content differs. It gets the owner and mode of cluster.json.
+func (d *Dir) update(name string, content []byte) error {
+	if old, _ := limits.ReadSmallFile(d.path(name)); bytes.Equal(old, content) {
 		return nil
 	}
-	return d.write(identityFile, identityFile, d.encode())
+	return d.write(name, identityFile, content)
 }

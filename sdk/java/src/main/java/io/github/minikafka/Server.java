@@ -52,7 +52,7 @@ final class Server {
     Server(String... options) {
         boolean hasAddress = Stream.of(options).anyMatch(option -> option.matches("--listen(er)?(=.*)?"));
         List<String> freePorts = hasAddress ? List.of() : List.of("--listen=127.0.0.1:0");
-        process = start(List.of("serve", "--json", "--with-parent", "--stop-on-input", freePorts, List.of(options)));
+        process = start(List.of("serve", "--for-wrapper", "--json", "--with-parent", "--stop-on-input", freePorts, List.of(options)));
         StringBuilder log = new StringBuilder(); // its beginning
         Thread logger = new Thread(() -> lines(process.getErrorStream()).forEach(line -> {
             System.err.println(line);

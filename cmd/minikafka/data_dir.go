@@ -1,0 +1,57 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"path/filepath"
+	"strings"
+
+	"github.com/spf13/pflag"
+
+	"github.com/minikafka/minikafka/internal/command/serverconfig"
+	"github.com/minikafka/minikafka/internal/storage/datadir"
+	"github.com/minikafka/minikafka/server/cluster"
+)
+
+// checkDataDir refuses a --data-dir that a script has filled from an empty variable.
+func checkDataDir(flags *pflag.FlagSet) error {
+	if flag := flags.Lookup("data-dir"); flag.Changed && strings.TrimSpace(flag.Value.String()) == "" {
+		return errors.New("--data-dir is empty: name a directory, or leave out the flag")
+	}
+	return nil
+}
+
+// findDataDir lets a user's own serve keep its data where Kafka would. It returns what the user should know.
+func (f *serveFlags) findDataDir(source serverconfig.Source, s serverconfig.Settings) (notes []string) {
+	if !f.isUsersOwn || f.fresh || f.changed("data-dir") || f.runsKafka() {
+		return nil
+	}
+	dir, unusable := source.DataDir(s)
+	switch {
+	case dir != "":
+		f.dataDir = dir
+		f.foundDataDir = true
+		return []string{fmt.Sprintf("the cluster keeps its data in %s: to start without that directory, add --fresh", dir)}
+	case unusable != "":
+		return []string{fmt.Sprintf("%q is missing or not writable, so all records are lost when the cluster ends: "+
+			"to keep them, correct that, or add --data-dir", unusable)}
+	}
+	return nil
+}
+
+// adviseOnFoundDir adds the way out to an error about a directory that the user has not named.
+func (f *serveFlags) adviseOnFoundDir(err error) error {
+	if f.foundDataDir && (errors.Is(err, cluster.ErrDataDir) || errors.Is(err, cluster.ErrInUse)) {
+		return fmt.Errorf("%w; to start without %s, add --fresh", err, f.dataDir)
+	}
+	return err
+}
+
+// placeClientFiles returns the directory for what clients need to connect. In a directory that may be Kafka's it creates
+// none, because Kafka refuses to start beside a directory that is no partition.
+func (f *serveFlags) placeClientFiles(c cluster.Cluster) (dir string, remove func() error, err error) {
+	if f.foundDataDir {
+		return datadir.Temporary()
+	}
+	return filepath.Join(c.DataDir(), "clients"), func() error { return nil }, nil
+}

@@ -1,0 +1,56 @@
+package serverconfig_test
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/minikafka/minikafka/internal/command/serverconfig"
+)
+
+func TestDataDir(t *testing.T) {
+	t.Parallel()
+	for name, test := range map[string]struct {
+		logDirs, files, mounts string
+		isNoImage              bool
+		dir, unusable          string
+	}{
+		"the first that exists":      {logDirs: "/a, /b,/c", files: "/b/x /c/x /data/x", mounts: "/data", dir: "/b"},
+		"missing":                    {logDirs: "/a", unusable: "/a"},
+		"a file":                     {logDirs: "/a", files: "/a", unusable: "/a"},
+		"Kafka's default is missing": {logDirs: "/tmp/kafka-logs"},
+		"missing in a volume":        {logDirs: "/kafka/logs", files: "/kafka/x", mounts: "/kafka", dir: "/kafka"},
+		"used before":                {logDirs: "/kafka/logs", files: "/kafka/logs/x /kafka/cluster.json", mounts: "/kafka", dir: "/kafka"},
+		"a volume":                   {files: "/data/x", mounts: "/ /data", dir: "/data"},
+		"the image's own /data":      {files: "/data/x", mounts: "/ /data/other"},
+		"only Bitnami's configs":     {files: "/bitnami/kafka/config/x", mounts: "/bitnami/kafka/config"},
+		"without --from-env":         {files: "/data/x", mounts: "/data", isNoImage: true},
+	} {
+		source := serverconfig.Source{Image: !test.isNoImage, Root: t.TempDir()}
+		files := map[string]string{}
+		for file := range strings.FieldsSeq(test.files) {
+			files[file] = ""
+		}
+		for point := range strings.FieldsSeq(test.mounts) {
+			files["/proc/self/mounts"] += "/dev/vda1 " + point + " ext4 rw 0 0\n"
+		}
+		writeFiles(t, source.Root, files)
+		dir, unusable := source.DataDir(serverconfig.Settings{"log.dirs": test.logDirs})
+		if strings.TrimPrefix(dir, source.Root) != test.dir || dir == "" && strings.TrimPrefix(unusable, source.Root) != test.unusable {
+			t.Errorf("%s: the directory is %q, and %q is unusable", name, dir, unusable)
+		}
+	}
+}
+
+func writeFiles(t *testing.T, root string, files map[string]string) {
+	t.Helper()
+	for name, text := range files {
+		if err := os.MkdirAll(filepath.Dir(root+name), 0o700); err != nil {
+			t.Fatal(err)
+		}
+		if err := os.WriteFile(root+name, []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
