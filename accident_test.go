@@ -55,3 +55,16 @@ func TestFailedTestShowsItsReportOnce(t *testing.T) {
 		}
 	})
 }
+
+func TestOwnRetryIsNotAbandoned(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c := Start(t, Brokers(3), Topic("orders", 1))
+		outage := c.Accident(NoLeader, "orders", 0)
+		c.Produce("orders", 0, Values("a book")...)
+		outage.Wait()
+		if report := c.Audit(); len(report.Findings) > 0 {
+			t.Error(report)
+		}
+	})
+}

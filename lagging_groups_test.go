@@ -74,6 +74,20 @@ func (*failedRecorder) Failed() bool { return true }
 
 func (r *failedRecorder) Fatalf(format string, a ...any) { r.Logf(format, a...) }
 
+func TestTimeoutNamesADenial(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c := Start(t, Topic("orders", 1), Config("authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer"))
+		client, err := kgo.NewClient(kgo.SeedBrokers(c.Addrs()...), kgo.Dialer(c.DialContext), kgo.ConsumerGroup("view"), kgo.ConsumeTopics("orders"))
+		check(t, err)
+		defer client.Close()
+		err = c.Unchecked().Wait("the order", func() bool { return false })
+		if want := `The ACLs have denied: DESCRIBE on "TOPIC:orders" (to "kgo"`; err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v, want %s", err, want)
+		}
+	})
+}
+
 func TestFailedTestDescribesAGroupOnce(t *testing.T) {
 	t.Parallel()
 	never := func() bool { return false }

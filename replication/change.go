@@ -27,7 +27,7 @@ type Change struct {
 	Epoch int32
 	// Unclean is set if the leader was elected though it was not in sync.
 	Unclean bool
-	ISR     []int32 // of ISRChanged
+	ISR     []int32 // of Led and ISRChanged
 	// The log as it is after the change. Before is the log end before a truncation.
 	Start, End, Before, HighWatermark int64
 	Epochs                            []log.EpochStart

@@ -5,9 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
+	"github.com/minikafka/minikafka/internal/audit/basis"
 	"github.com/minikafka/minikafka/internal/audit/lag"
 	"github.com/minikafka/minikafka/internal/base/lists"
 	"github.com/minikafka/minikafka/server/cluster"
@@ -52,7 +52,7 @@ func (s *Stage) laggingGroups(ctx context.Context, since time.Time) string {
 	if text == "" && err != nil && ctx.Err() == nil {
 		text = fmt.Sprintf("It is unknown whether a consumer group lags: %v.", err)
 	}
-	return strings.TrimSpace(text + "\n" + lag.DescribeUnknown(unknown, now))
+	return basis.List("\n", text, lag.DescribeUnknown(unknown, now), s.Ledger.DescribeDenials(since))
 }
 
 // withState adds what coordinators and leaders know to the groups, and leaves out those for which no time is left.

@@ -21,6 +21,9 @@ type seen struct {
 var nameSeed = maphash.MakeSeed()
 
 func nameOf(topic string, r audit.Record) uint64 {
+	if r.ID != "" { // A later report may no longer know its contents.
+		r = audit.Record{Offset: r.Offset, Time: r.Time, ID: r.ID}
+	}
 	return maphash.String(nameSeed, topic) ^ maphash.Comparable(nameSeed, r)
 }
 

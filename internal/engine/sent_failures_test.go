@@ -28,7 +28,7 @@ func TestAuditDescribesFailedSends(t *testing.T) {
 		"aborted":        {steps{inTransaction("order-1", kgo.TryAbort), fails}, `not stored: .* The transaction has not been committed`},
 		"encoded":        {steps{sendingValue("b3JkZXItMQ"), fails}, `Send failed: "order-1" .* cannot tell whether this one is stored`},
 		"before a crash": {steps{fails, restart}, `in orders why No broker has received .* error No record`},
-		"after a crash":  {steps{restart, fails}, `seen At \S+ broker 0 crashed why No broker has received .* error fix If the error is a timeout, allow 30 s .* library .* No record`},
+		"after a crash":  {steps{restart, fails}, `seen At \S+ broker 0 crashed why No broker has received .* error fix Give the topic three replicas.* If the error is a timeout, allow 30 s .* library .* No record`},
 		"sent again":     {steps{fails, sendingValue("order-1"), succeeded("order-1")}, `^No acknowledged record was lost`},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -1,6 +1,7 @@
 package engine_test
 
 import (
+	"cmp"
 	"crypto/rand"
 	"encoding/base64"
 	"errors"
@@ -87,7 +88,7 @@ func findingsOf(r *minikafka.Report) (findings, causes string) {
 	for _, f := range r.Findings {
 		text := string(f.Kind) + ":"
 		for _, record := range f.All {
-			text += " " + record.Value
+			text += " " + cmp.Or(record.ID, record.Value)
 		}
 		if unnamed := f.Count - int64(len(f.All)); unnamed != 0 {
 			text += fmt.Sprintf(" and %d more", unnamed)

@@ -298,7 +298,7 @@ export interface Finding {
   /** The number of records. */
   count: number
   /** The first of them. */
-  records?: { offset: number; key?: string; value: string }[]
+  records?: { offset: number; key?: string; value: string; id?: string }[]
   /** All that the audit remembers. */
   all_records?: Finding['records']
   producer?: Producer

@@ -60,6 +60,17 @@ type Record struct {
 	Value  string    `json:"value"`
 	// Tombstone is set if the value is null, and not just empty.
 	Tombstone bool `json:"tombstone,omitempty"`
+	// ID is the one that a test has passed to Sent, or "". With an ID, Time is that of the call, and only a lost or abandoned record
+	// that a broker has received has its own key and value. The others have the ID as their value.
+	ID string `json:"id,omitempty"`
+}
+
+// text names the record in a line.
+func (r Record) text() string {
+	if r.ID != "" {
+		return basis.RecordText("", r.ID)
+	}
+	return basis.RecordText(r.Key, r.Value)
 }
 
 // MarshalJSON encodes the record with any timestamp. One that JSON has no date for is given in milliseconds, as "ts".

@@ -3,6 +3,7 @@ package audit
 import (
 	"cmp"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -10,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/minikafka/minikafka/internal/audit/basis"
+	"github.com/minikafka/minikafka/internal/base/lists"
 )
 
 // This file writes the line "when" of a finding. It looks at the finished timeline, because a former leader can refuse
@@ -29,7 +31,7 @@ func (r *Report) occasion(f *Finding) string {
 	}
 	refusal := slices.IndexFunc(r.Timeline, func(e Event) bool { return e.Kind == Refused && isBlamed(e) })
 	if refusal >= 0 && (blamed.Kind == Refused || blamed.Kind == ISR) {
-		return cmp.Or(r.faultsBehind(refusal, f.Basis.Response), blamed.asOccasion())
+		return cmp.Or(r.faultsBehind(refusal, f), blamed.asOccasion())
 	}
 	return blamed.asOccasion()
 }
@@ -58,7 +60,8 @@ func accidentAt(event Event, earlier []Event) string {
 }
 
 // faultsBehind describes the faults that can explain the refusal at an index of the timeline. It may return "".
-func (r *Report) faultsBehind(index int, how basis.Response) string {
+func (r *Report) faultsBehind(index int, f *Finding) string {
+	how := f.Basis.Response
 	refusal, earlier := r.Timeline[index], r.Timeline[:index]
 	switch {
 	case how.Injected:
@@ -72,7 +75,10 @@ func (r *Report) faultsBehind(index int, how basis.Response) string {
 	}
 	before := r.Timeline[max(index-1, 0)]
 	ofLeader := basis.PartIf(before.Kind == Fault && before.Broker == refusal.Broker, before.asOccasion())
-	ofFollowers := strings.Join(faultsOfReplication(refusal, earlier), ", and ")
+	if f.Producer != nil && f.Producer.Acks != -1 { // Its request does not wait for followers.
+		return ofLeader
+	}
+	ofFollowers := strings.Join(faultsOfReplication(refusal, earlier, f.Basis.Replicas), ", and ")
 	if how.ErrorCode == basis.NoResponse { // The leader may have closed the connection.
 		return cmp.Or(ofLeader, ofFollowers)
 	}
@@ -95,24 +101,40 @@ func latestNamed(name string, broker int32, events []Event) Event {
 func (r *Report) endOfLeadership(index int) Event {
 	refusal := r.Timeline[index]
 	var down, end Event
-	for i, e := range r.Timeline {
+	hasLed := false
+	for _, e := range r.Timeline[:index] {
 		leads := e.Kind == Leads && e.sharesPartition(refusal)
+		mayResume := down.Kind == "" || down.Name == "pause"
 		switch {
 		case e.Broker != refusal.Broker:
-			if leads {
+			if leads && hasLed {
 				end = cmp.Or(end, down, e)
 			}
-		case e.Kind == NodeDown:
-			down = e
-		case e.Kind == NodeUp:
+		case leads:
+			hasLed = true
 			down = Event{}
-		case leads && i < index:
 			end = Event{}
-		case leads: // It leads again, so later events have nothing to do with the refusal.
-			return end
+		case e.Kind == NodeDown && hasLed && mayResume:
+			down = e
+		case e.Kind == NodeUp && mayResume:
+			down = Event{}
 		}
 	}
-	return cmp.Or(end, down)
+	return cmp.Or(end, down, r.imminentLeader(index))
+}
+
+// imminentLeader returns the start of the next leader after a refusal, unless a fault or a repair has come first.
+func (r *Report) imminentLeader(index int) Event {
+	refusal := r.Timeline[index]
+	for _, e := range r.Timeline[index:] {
+		switch {
+		case e.Kind == NodeDown, e.Kind == NodeUp, e.Kind == Fault:
+			return Event{}
+		case e.Kind == Leads && e.sharesPartition(refusal) && e.Broker != refusal.Broker:
+			return e
+		}
+	}
+	return Event{}
 }
 
 // repairs have the names of the events that end the faults between brokers.
@@ -121,26 +143,40 @@ var repairs = map[string]string{"split": "heal", "cut": "heal", "delay": "heal",
 // faultsShown is how many faults the line names.
 const faultsShown = 3
 
-// faultsOfReplication describes the latest faults of brokers and links that have begun since the last success in the partition of a
-// refusal, and have not been repaired. The timeline does not show which of them was decisive.
-func faultsOfReplication(refusal Event, earlier []Event) (faults []string) {
-	isBack := map[int32]bool{}
+// faultsOfReplication describes the latest faults of the replicas and their links that have begun since the last success in the
+// partition of a refusal, and have not been repaired. The timeline does not show which of them was decisive.
+func faultsOfReplication(refusal Event, earlier []Event, replicas []int32) (faults []string) {
+	hasChanged := map[int32]bool{}
 	hasFollowed := map[string]bool{}
 	for _, e := range slices.Backward(earlier) {
 		repair, isOfLink := repairs[e.Name]
+		isInForce := (e.Kind == NodeDown && !hasChanged[e.Broker]) || (isOfLink && !hasFollowed[repair])
 		switch {
 		case e.Kind == Acknowledged && e.sharesPartition(refusal), len(faults) == faultsShown:
 			return faults
 		case e.holdsOtherPartition(refusal):
 			continue
-		case e.Kind == NodeUp:
-			isBack[e.Broker] = true
-		case e.Kind == NodeDown && !isBack[e.Broker], isOfLink && !hasFollowed[repair]:
+		case isInForce && !e.spares(replicas) && !slices.Contains(faults, e.asOccasion()):
 			faults = slices.Insert(faults, 0, e.asOccasion())
+		}
+		if e.Kind == NodeDown || e.Kind == NodeUp {
+			hasChanged[e.Broker] = true
 		}
 		hasFollowed[e.Name] = true
 	}
 	return faults
+}
+
+// brokerNamed matches a broker in the text of a fault. An event has no other place for the ends of a link.
+var brokerNamed = regexp.MustCompile(`broker \d+`)
+
+// spares reports whether a fault cannot keep some replicas from copying: it is of a broker without a replica, or of a link to one.
+func (e Event) spares(replicas []int32) bool {
+	names := lists.Map(replicas, func(id int32) string { return fmt.Sprintf("broker %d", id) })
+	named := brokerNamed.FindAllString(e.asOccasion(), -1)
+	others := len(lists.Filter(named, func(name string) bool { return !slices.Contains(names, name) }))
+	isOneSide := e.Name == "split" && (others < len(named) || strings.Contains(e.Text, "controller"))
+	return replicas != nil && others > 0 && !isOneSide
 }
 
 // holdsOtherPartition reports whether an event begins or ends a hold that does not concern a refusal. Such an event has no Topic,

@@ -79,7 +79,7 @@ func (r *Report) describe(s section) string {
 // titleInTest is such as `Lost: "order-001" in orders/0, though no error was reported`.
 func (f Finding) titleInTest() string {
 	const quoted = 3
-	quotes := lists.Map(f.Records[:min(len(f.Records), quoted)], func(r Record) string { return `"` + basis.RecordText(r.Key, r.Value) + `"` })
+	quotes := lists.Map(f.Records[:min(len(f.Records), quoted)], func(r Record) string { return `"` + r.text() + `"` })
 	if quotes == nil {
 		return f.headline()
 	}
@@ -120,7 +120,7 @@ func (f Finding) firstLine() string {
 	line := f.headline()
 	separator := ": "
 	for i, r := range f.Records {
-		text := basis.RecordText(r.Key, r.Value)
+		text := r.text()
 		if i > 0 && english.Columns(line+separator+text) > screenColumns-3 {
 			return line + ", …"
 		}

@@ -21,6 +21,8 @@ const (
 	Expired
 	// NoLeader means that a Metadata response had a partition without a leader.
 	NoLeader
+	// NoTopic means that a Metadata response lacked a topic for which the client had asked.
+	NoTopic
 	// OtherAddress means that a broker has advertised another address than the one at which the client reached it.
 	OtherAddress
 	// Invalid means that a broker has refused a batch which no retry can deliver. Only the calls of Sent keep it.
@@ -28,8 +30,8 @@ const (
 )
 
 // IsHint reports whether setbacks of the kind never explain why a request has failed. Clients usually get over a missing
-// leader, and another address is normal behind a port mapping.
-func (k SetbackKind) IsHint() bool { return k == NoLeader || k == OtherAddress }
+// leader or topic, and another address is normal behind a port mapping.
+func (k SetbackKind) IsHint() bool { return k == NoLeader || k == NoTopic || k == OtherAddress }
 
 // Setback is something that a broker has seen or done, and that can explain why records are missing or were sent again.
 type Setback struct {

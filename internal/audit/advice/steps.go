@@ -21,3 +21,6 @@ func FindResult(library string) Remedy {
 	where := Libraries[library].result
 	return Do("The result comes from " + where + ".").If(where != "")
 }
+
+// RetryHandshakes is empty unless a library gives up if a connection ends before its first response.
+func RetryHandshakes(library string) Remedy { return Do(Libraries[library].handshakes) }

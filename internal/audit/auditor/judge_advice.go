@@ -17,6 +17,8 @@ import (
 // Settings are the configs of a partition that decide which advice helps. The zero value means unknown.
 type Settings struct {
 	Replicas, MinInsyncReplicas int
+	// Brokers are those with the replicas, or nil.
+	Brokers []int32
 	// Clean is set if unclean.leader.election.enable is false, Synced if flush.messages is 1.
 	Clean, Synced bool
 	// Compacts is set if cleanup.policy has compact. DeleteRetention is delete.retention.ms.
@@ -49,8 +51,7 @@ func (l *Ledger) Configure(topic string, id log.PartitionID, s Settings) {
 // replicated is what a producer and its partition lack to have each acknowledged record on two brokers.
 func (s Settings) replicated(producer *audit.Producer) advice.Remedy {
 	minISR := advice.Do("Set min.insync.replicas=2 on the topic.").If(s.MinInsyncReplicas < 2)
-	replicas := advice.Do("Give the topic three replicas, which needs three brokers.").If(s.Replicas < 3)
-	return advice.Join(acksAll.If(!waitsForAll(producer)), minISR, replicas)
+	return advice.Join(acksAll.If(!waitsForAll(producer)), minISR, threeReplicas.If(s.Replicas < 3))
 }
 
 // withIdempotence returns what the producer lacks to be idempotent. Libraries refuse idempotence without acks=all.
@@ -69,17 +70,34 @@ func withIdempotence(p *audit.Producer) advice.Remedy {
 func (s Settings) againstPowerCuts(producer *audit.Producer) advice.Remedy {
 	spread := advice.Do("Put the replicas on brokers that do not lose power at the same time.").If(s.Replicas != 1)
 	synced := advice.Do("To survive a power cut of all replicas, set flush.messages=1 on the topic.").If(!s.Synced)
-	return advice.Join(s.replicated(producer), spread, synced)
+	return advice.Join(threeReplicas.If(s.Replicas == 1), s.replicated(producer), spread, synced)
 }
 
+// againstUnclean begins with the election. If all replicas have lost power, the last known leader is elected even without that.
 func (s Settings) againstUnclean(producer *audit.Producer, powerCut bool) advice.Remedy {
-	clean := advice.Do("Set unclean.leader.election.enable=false.").If(!s.Clean)
-	if powerCut && !s.Synced { // If all replicas have lost power, the last known leader is elected anyway.
-		return advice.Join(clean, s.againstPowerCuts(producer))
+	return advice.Join(s.cleanElections(), s.replicated(producer).If(!waitsForAll(producer)), s.againstPowerCuts(producer).If(powerCut && !s.Synced))
+}
+
+func (s Settings) cleanElections() advice.Remedy {
+	if s.Clean {
+		return advice.Do("Wait for an in-sync replica instead of forcing an election.")
 	}
-	replicated := s.replicated(producer).If(!waitsForAll(producer))
-	waiting := advice.Do("Wait for an in-sync replica instead of forcing an election.").If(s.Clean)
-	return advice.Join(replicated, clean, waiting)
+	return advice.Do("Set unclean.leader.election.enable=false.")
+}
+
+// againstLaterFaults completes the remedy for a record that was lost at some time. With that remedy alone, it could have
+// been acknowledged, and then be lost in another fault that the partition has had since.
+func (e *evidence) againstLaterFaults(p *partitionEvidence, producer *audit.Producer, since time.Time) advice.Remedy {
+	s := p.settings
+	failed, lostPower := failedSince(e.outages, since)
+	mayElectUncleanly := !s.Clean && failed > 1 && !e.outside // A proxy may not know the config.
+	// A broker that has crashed no longer counts as in sync, so it does not make up for one that has lost power.
+	needsSync := lostPower && failed > 1 && !s.Synced
+	return advice.Join(
+		s.cleanElections().If(p.uncleanAt.After(since) || mayElectUncleanly),
+		s.replicated(producer).If(lostPower && !s.Synced),
+		s.againstPowerCuts(producer).If(needsSync),
+	)
 }
 
 // pipelined reports whether the client had several batches of the partition in flight when the message failed.
@@ -152,6 +170,7 @@ var againstErrors = map[int16]string{
 	kerr.MessageTooLarge.Code:          "Send smaller records and batches, or raise max.message.bytes.",
 	kerr.RecordListTooLarge.Code:       "Send smaller batches, or raise segment.bytes.",
 	kerr.TopicAuthorizationFailed.Code: "Add an ACL that lets the producer write to the topic.",
+	kerr.InvalidRequiredAcks.Code:      "Set acks=all, because brokers accept only all (-1), 1 and 0.",
 	kerr.InvalidTimestamp.Code:         "Send timestamps in milliseconds, within message.timestamp.before.max.ms and message.timestamp.after.max.ms.",
 }
 
@@ -178,7 +197,8 @@ func (m *message) againstGivingUp() advice.Remedy {
 	case last.staleTopicID:
 		return advice.Do("Create a new producer when a topic is created again, because this one keeps the old topic id.")
 	case last.errorCode == basis.NoResponse:
-		return advice.Join(last.avoidance(), keepTrying)
+		metOutage := slices.ContainsFunc(last.events, func(e audit.Event) bool { return e.Kind == audit.NodeDown })
+		return advice.Join(threeReplicas.If(s.Replicas == 1 && metOutage), last.avoidance(), keepTrying)
 	case againstErrors[last.errorCode] != "":
 		return advice.Do(againstErrors[last.errorCode])
 	case !kerr.TypedErrorForCode(last.errorCode).Retriable:

@@ -143,7 +143,8 @@ func (t *trace) neverStored(m *message) {
 		t.find(audit.Lost, m, o, "the client gave the records the sequence numbers of earlier ones, so the broker took them "+
 			"for a resend, as Kafka does: this is a defect in the client", againstReusedSequences(o.producer))
 	case o.producer.Acks == 0:
-		t.find(audit.Lost, m, o, o.failureText+notTold, o.againstSilence(o.partition.settings))
+		fix := advice.Join(o.againstSilence(o.partition.settings), t.againstLaterFaults(o.partition, o.producer, o.arrivedAt))
+		t.find(audit.Lost, m, o, o.failureText+notTold, fix)
 	case o.offsetUnknown:
 		t.find(audit.Lost, m, o, "a broker acknowledged the records while leaders changed", o.partition.settings.replicated(o.producer))
 	} // or else a fault has answered without the work, as the user asked
@@ -166,7 +167,10 @@ func (t *trace) find(kind audit.Kind, m *message, o occurrence, cause string, fi
 	f := audit.Finding{
 		Kind: kind, Topic: t.name, Partition: o.partition.id.Partition, First: -1, Last: -1, Count: 1,
 		Producer: o.producer, Cause: cause, Time: o.respondedAt,
-		Basis: basis.Finding{Response: basis.Response{ErrorCode: o.errorCode, Injected: o.injected}},
+		Basis: basis.Finding{Response: basis.Response{ErrorCode: o.errorCode, Injected: o.injected}, Replicas: o.partition.settings.Brokers},
+	}
+	if o.setback != nil && o.setback.Kind == advice.Failed {
+		f.Basis.Response.ErrorCode = o.setback.ErrorCode
 	}
 	setRemedy(&f, fix)
 	for _, c := range copies {

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/minikafka/minikafka/internal/audit/advice"
 	"github.com/minikafka/minikafka/internal/audit/basis"
 	"github.com/minikafka/minikafka/internal/audit/reads"
 	"github.com/minikafka/minikafka/server/audit"
@@ -112,12 +113,16 @@ func (e *evidence) losses(p *partitionEvidence, disk diskFailure) {
 		if x.mixed {
 			noteOn(e.report.Report, basis.AnyTopic, "Many producers have written to one partition in turn: old records are not told apart by producer.")
 		}
-		if f.Kind == audit.Unavailable || disk.explains(&f, &x) || x.cause.explains(&f, &x, p.settings) {
-			e.report.add(f, x.cause.events...)
+		switch {
+		case f.Kind == audit.Unavailable || disk.explains(&f, &x):
+		case x.cause.explains(&f, &x, p.settings):
+			setRemedy(&f, advice.Join(f.Basis.Steps, e.againstLaterFaults(p, x.producer, x.since)))
+		default:
+			f.Cause = "an in-sync replica lacked records that were committed: " + f.Cause
+			e.report.breaches = append(e.report.breaches, breach{Finding: f, id: p.id, blamed: x.cause.events})
 			continue
 		}
-		f.Cause = "an in-sync replica lacked records that were committed: " + f.Cause
-		e.report.breaches = append(e.report.breaches, breach{Finding: f, id: p.id, blamed: x.cause.events})
+		e.report.add(f, x.cause.events...)
 	}
 }
 

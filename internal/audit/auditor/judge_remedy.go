@@ -16,6 +16,7 @@ var (
 // Other remedies that several findings have.
 var (
 	sendAgain     = advice.Do("When a transaction is aborted, send its records again in a new one.")
+	threeReplicas = advice.Do("Give the topic three replicas, which needs three brokers.")
 	existingTopic = advice.Do("Write to a topic and a partition that exist.")
 )
 
@@ -49,6 +50,9 @@ func setRemedy(f *audit.Finding, r advice.Remedy) {
 
 // setRemedyIn sets Remedy and SafeConfigFor. The library is "" if it is unknown.
 func setRemedyIn(f *audit.Finding, library string, r advice.Remedy) {
+	if f.Producer != nil && seeds(f.Producer) {
+		r = r.Without(advice.SuspectLibrary)
+	}
 	f.Basis.Steps = r
 	f.Basis.Library = library
 	f.Remedy = r.In(library)

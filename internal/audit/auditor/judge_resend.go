@@ -142,7 +142,9 @@ func (a *resolvedAttempt) describe() *resend.Attempt {
 		KeepsTimestamps: library.KeepsTimestamps, ResendsCalls: library.ResendsCalls,
 		Evidence: a.Evidence,
 	}
-	if a.errorCode == basis.NoResponse {
+	// The cluster's own producer has no connection. It is told if a broker has ended before it has written the batch.
+	isTold := seeds(a.producer) && a.first < 0 && !a.offsetUnknown
+	if a.errorCode == basis.NoResponse && !isTold {
 		d.Response = resend.None
 	} else if a.errorCode != 0 {
 		d.Response = resend.Refused

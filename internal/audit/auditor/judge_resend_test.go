@@ -148,7 +148,7 @@ func named(r *audit.Report) string {
 	for _, f := range r.Findings {
 		text := string(f.Kind)
 		for _, record := range f.All {
-			text += " " + record.Value
+			text += " " + cmp.Or(record.ID, record.Value)
 		}
 		if len(f.All) == 0 {
 			text += fmt.Sprint(" ", f.Count)

@@ -215,6 +215,8 @@ type Leadership struct {
 	Epoch  int32
 	// Unclean is set if the broker was elected though it was not in sync.
 	Unclean bool
+	// ISR is nil if it is not known.
+	ISR []int32
 	// Internal is set for topics of coordinators.
 	Internal bool
 	Log      History
@@ -281,6 +283,13 @@ func (l *Ledger) newLeader(s Leadership) {
 	if p.leader.Epoch < 0 {
 		p.adopt(l, &s.Log)
 	}
+	p.isr = audit.Event{}
+	if s.ISR != nil { // The timeline shows only its changes under one leader.
+		p.isr = audit.Event{Broker: s.Broker, Text: InSync(s.ISR)}
+	}
+	if p.cause.unclean {
+		p.uncleanAt = l.now
+	}
 	previous := p.leader.Epoch
 	p.changeLeader(l, s)
 	text := fmt.Sprintf("leads %s/%d from offset %d", s.Topic, s.ID.Partition, s.Log.End)
@@ -320,11 +329,16 @@ func (l *Ledger) NodeChanged(broker int32, c NodeChange) {
 func (l *Ledger) Note(e audit.Event) {
 	l.update(func(l *Ledger) {
 		e.Time = l.now
-		added := l.timeline.add(e)
-		if p := l.find(e.Topic, log.TopicID{}, e.Partition); p != nil && e.Kind == audit.ISR {
-			p.isr = added
-			l.noteReplicasChanged(p)
+		p := l.find(e.Topic, log.TopicID{}, e.Partition)
+		if p == nil || e.Kind != audit.ISR {
+			l.timeline.add(e)
+			return
 		}
+		// A leader that was paused or cut off catches up with old metadata. A proxy learns the ISR before the leader's log.
+		if e.Broker == p.leader.Broker || l.Outside {
+			p.isr = l.timeline.add(e)
+		}
+		l.noteReplicasChanged(p)
 	})
 }
 

@@ -21,7 +21,7 @@ type partitionLedger struct {
 	unknown, deleted bool
 	leader           Leadership  // the newest
 	cause            cause       // of the newest change of leaders
-	isr              audit.Event // its latest change
+	isr              audit.Event // as its newest leader has it; Seq is 0 until it changes
 	settings         Settings
 	lastProducer     *audit.Producer // nil until it gets records
 	// compacted is set if its cleanup.policy ever had compact. deleteRetention is the shortest since then.
@@ -43,6 +43,7 @@ type partitionLedger struct {
 	reads           reads.Partition
 	ofDeletedGroups []consumed // their findings
 	lastFailover    time.Time  // the latest change of leaders while it had records
+	uncleanAt       time.Time  // the latest unclean election
 	// leaderGone is when its leader last went down, and leaderBack when it had one again.
 	leaderGone, leaderBack time.Time
 	// lastObstruction is when a fault of its replicas last held up a request.
@@ -87,6 +88,14 @@ type cause struct {
 	powerCut time.Time // the last one until then
 }
 
+// seq returns the number of the event with which the new leader began, or 0 before the first leader.
+func (c *cause) seq() int64 {
+	if len(c.events) == 0 {
+		return 0
+	}
+	return c.events[len(c.events)-1].Seq
+}
+
 // powerCut returns when a replica of a partition last lost records in a power cut, or the zero time.
 func (l *Ledger) powerCut(id log.PartitionID) time.Time {
 	return l.interference.Latest(interference.PowerCut, interference.Partition(id))
@@ -98,16 +107,13 @@ func (l *Ledger) explain(p *partitionLedger, s *Leadership) cause {
 	// Kafka also calls it unclean if the only replica returns after a power cut.
 	c := cause{at: l.now, epoch: s.Epoch, unclean: s.Unclean && was != s.Broker, outside: l.Outside, powerCut: l.powerCut(p.id)}
 	lostPower := !c.powerCut.IsZero() && !c.powerCut.Before(p.cause.at)
-	old := l.nodes[was]
-	if old.Time.Before(p.cause.at) {
-		old = outage{} // before it led
-	}
+	old := l.endOfLeader(p)
 	c.events = []audit.Event{old.Event}
 	switch {
 	case c.unclean:
 		c.text = fmt.Sprintf("broker %d was elected leader though it was not in sync (unclean election)", s.Broker)
-		if lostPower {
-			c.text = fmt.Sprintf("after a power cut, broker %d was elected leader, but had lost its unsynced records (unclean election)", s.Broker)
+		if lostPower && old.Name != PoweredOff.Fault {
+			c.text = "after a power cut, " + c.text
 		}
 		if old.Seq > 0 {
 			c.text = fmt.Sprintf("broker %d %s, and %s", was, old.Text, c.text)

@@ -3,6 +3,7 @@ package auditor
 import (
 	"math"
 	"slices"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -57,6 +58,23 @@ func (l *Ledger) Groups() ([]*lag.Group, []lag.UnknownTopic) {
 		}
 	}
 	return groups, l.groupRequests.UnknownTopics()
+}
+
+// Denied records that the ACLs have refused an operation. It is for minikafka's own packages.
+func (l *Ledger) Denied(clientID, operation, resource string) {
+	l.update(func(l *Ledger) {
+		l.groupRequests.Deny(lag.Denial{ClientID: clientID, Operation: operation, Resource: resource, At: l.now})
+	})
+}
+
+// DescribeDenials returns a line about what the ACLs have refused since some time, or "". It is for minikafka's own packages.
+func (l *Ledger) DescribeDenials(since time.Time) string {
+	if l == nil {
+		return ""
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.groupRequests.DescribeDenials(since, time.Now())
 }
 
 // consumed is a finding about a group, with the offsets of its records.

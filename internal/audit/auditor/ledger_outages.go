@@ -23,6 +23,54 @@ type outage struct {
 
 func (o *outage) ongoing() bool { return o.Seq > 0 && o.until.IsZero() }
 
+// endsProcess reports whether the broker is known to have ended, and was not only paused or out of reach.
+func (o *outage) endsProcess() bool { return o.Name != "" && o.Name != Paused.Fault }
+
+// outageBehind returns the outage that is why an attempt got no response, or the zero value. If the broker has had several since
+// it last ran, the client has met the first. A paused broker may also have just resumed, after the client has timed out.
+func (l *Ledger) outageBehind(a *attempt) outage {
+	latest := l.nodes[a.conn.broker]
+	if latest.ongoing() {
+		isFirst := func(o outage) bool { return o.Broker == latest.Broker && o.ongoing() }
+		if i := slices.IndexFunc(l.outages, isFirst); i >= 0 {
+			return l.outages[i]
+		}
+		return latest
+	}
+	if !latest.endsProcess() && a.Slow && a.respondedAt.Sub(latest.until) < time.Second {
+		return latest
+	}
+	return outage{}
+}
+
+// endOfLeader returns the outage with which the latest leader of a partition has stopped leading, or the zero value.
+func (l *Ledger) endOfLeader(p *partitionLedger) outage {
+	isSinceElection := func(o outage) bool { return !o.Time.Before(p.cause.at) && (o.Seq > p.cause.seq() || l.Outside) }
+	for _, o := range l.outages {
+		if o.Broker == p.leader.Broker && o.endsProcess() && isSinceElection(o) {
+			return o
+		}
+	}
+	latest := l.nodes[p.leader.Broker]
+	hasResumed := latest.Name == Paused.Fault && !latest.ongoing() // Nothing shows whether the pause was too long.
+	if hasResumed || !isSinceElection(latest) {
+		return outage{}
+	}
+	return latest
+}
+
+// failedSince counts the brokers that have crashed or lost power since some time, and reports whether one has lost power.
+func failedSince(outages []outage, since time.Time) (brokers int, lostPower bool) {
+	failed := map[int32]bool{}
+	for _, o := range outages {
+		if !o.Time.Before(since) && (o.Name == PoweredOff.Fault || o.Name == Crashed.Fault) {
+			failed[o.Broker] = true
+			lostPower = lostPower || o.Name == PoweredOff.Fault
+		}
+	}
+	return len(failed), lostPower
+}
+
 func (l *Ledger) noteDown(e audit.Event) {
 	l.nodes[e.Broker] = outage{Event: e}
 	l.outages = append(l.outages, outage{Event: e})

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"hash/crc32"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -220,7 +219,7 @@ func (l *Ledger) recordSuccess(a *attempt) {
 // recordFailure records why a producer saw no success, or would have seen none if it had asked.
 func (l *Ledger) recordFailure(a *attempt) {
 	p := a.partition
-	down := l.nodes[a.conn.broker]
+	down := l.outageBehind(a)
 	l.disruptByFailure(a)
 	l.noteLeft(a)
 	a.events = []audit.Event{l.timeline.batch(a.event(audit.Refused)).event()}
@@ -239,12 +238,12 @@ func (l *Ledger) recordFailure(a *attempt) {
 		a.failureText = "the client is too old: Kafka 4 has dropped its version of the Produce request"
 	case a.producer.Acks == 0 && (a.noTopic || a.staleTopicID):
 		a.failureText = "the topic or partition did not exist"
-	case a.errorCode == kerr.NotEnoughReplicas.Code && p.isr.Text != "":
+	case a.errorCode == kerr.NotEnoughReplicas.Code && p.isr.Text != "" && p.isr.Broker == a.conn.broker:
 		a.failureText = fmt.Sprintf("the request was refused with %s (%s)", errorName(a.errorCode), p.isr.Text)
 		a.events = append(a.events, p.isr)
 	case a.errorCode != basis.NoResponse:
 		a.failureText = "the request was refused with " + errorName(a.errorCode)
-	case down.explains(a):
+	case down.Seq > 0:
 		a.failureText += fmt.Sprintf(" because broker %d %s", down.Broker, down.Text)
 		a.events = append(a.events, down.Event)
 		a.setback = nil
@@ -264,13 +263,6 @@ func (a *attempt) whyUnanswered() string {
 		return " because of an injected fault"
 	}
 	return " because its connection ended"
-}
-
-// explains reports whether the outage is why an attempt got no response: the broker is still down, or
-// it has just resumed, and the client has timed out meanwhile.
-func (o *outage) explains(a *attempt) bool {
-	justEnded := o.Seq > 0 && a.respondedAt.Sub(o.until) < time.Second
-	return o.ongoing() || (justEnded && a.Slow)
 }
 
 func (a *attempt) event(kind audit.EventKind) queuedEvent {

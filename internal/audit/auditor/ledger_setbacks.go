@@ -109,7 +109,7 @@ func (l *Ledger) keepSetback(s *setback) {
 	}
 }
 
-// askedForMetadata notes the library of a client, and the topics that ACLs hide from it.
+// askedForMetadata notes the library of a client, and the topics that it is not given.
 func (l *Ledger) askedForMetadata(x *Exchange, q *kmsg.MetadataRequest) {
 	l.recognise(x.ClientID, q)
 	resp, _ := x.Response.(*kmsg.MetadataResponse)
@@ -117,7 +117,14 @@ func (l *Ledger) askedForMetadata(x *Exchange, q *kmsg.MetadataRequest) {
 		return
 	}
 	for _, t := range resp.Topics {
-		if t.ErrorCode == kerr.TopicAuthorizationFailed.Code && t.Topic != nil {
+		switch {
+		case t.Topic == nil:
+		case t.ErrorCode == kerr.UnknownTopicOrPartition.Code:
+			l.addSetback(advice.Setback{
+				Kind: advice.NoTopic, Broker: x.Broker, ClientID: x.ClientID, Topic: *t.Topic, What: "said that the topic does not exist",
+				Remedy: "If the client gives up on an unknown topic, create the topic before the first send, or let it retry for longer.",
+			})
+		case t.ErrorCode == kerr.TopicAuthorizationFailed.Code:
 			l.addSetback(advice.Setback{
 				Kind: advice.Refused, Broker: x.Broker, ClientID: x.ClientID, Topic: *t.Topic, Remedy: againstErrors[t.ErrorCode],
 				What: "refused the topic's metadata with " + errorName(t.ErrorCode),
@@ -220,6 +227,7 @@ func (e *evidence) unsent(start, end time.Time, outages []outage) *audit.Finding
 	refusal := slices.IndexFunc(news, func(s *setback) bool { return s.Kind == advice.Refused })
 	f := &audit.Finding{Partition: -1}
 	fix := advice.Join(acksAll.If(asksForNoAcks(producer)), advice.Unsent, againstSetbacks(news), againstSetbacks(down))
+	fix = advice.Join(threeReplicas.If(e.hasLostOnlyReplica(outages, start, end)), fix)
 	switch n := len(e.attempts); {
 	case refusal >= 0:
 		f.Cause = "the records could not be sent: " + news[refusal].String()
@@ -229,6 +237,7 @@ func (e *evidence) unsent(start, end time.Time, outages []outage) *audit.Finding
 	case len(e.partitions) == 0:
 		f.Cause = "the records never reached a broker, and the topic does not exist"
 		fix = advice.Join(fix, advice.Do("If the topic is not created automatically, create it first."))
+		news = slices.DeleteFunc(news, func(s *setback) bool { return s.Kind == advice.NoTopic })
 	case n > 0 && e.attempts[n-1].uncommitted:
 		f.Cause = e.attempts[n-1].whyUncommitted()
 		fix = sendAgain
@@ -250,6 +259,17 @@ func (e *evidence) unsent(start, end time.Time, outages []outage) *audit.Finding
 		f.Producer = producer
 	}
 	return f
+}
+
+// hasLostOnlyReplica reports whether the only replica of a partition was down at some time between start and end.
+func (e *evidence) hasLostOnlyReplica(outages []outage, start, end time.Time) bool {
+	for _, p := range e.partitions {
+		hits := func(o outage) bool { return o.Broker == p.leader.Broker && o.beganBetween(start, end) }
+		if p.settings.Replicas == 1 && slices.ContainsFunc(outages, hits) {
+			return true
+		}
+	}
+	return false
 }
 
 // againstSetbacks returns what prevents the setbacks, and asks for the safe config if retries can outlast one of them.

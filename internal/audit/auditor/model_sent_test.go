@@ -1,6 +1,7 @@
 package auditor
 
 import (
+	"cmp"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -174,7 +175,7 @@ func timesNamed(r *audit.Report, what kindInTopic) map[string]int {
 	for _, f := range r.Findings {
 		if f.Topic == what.topic && (f.Kind == what.kind || (what.kind == audit.Lost && f.Kind == audit.ReadThenLost)) {
 			for _, record := range f.All {
-				times[record.Value]++
+				times[cmp.Or(record.ID, record.Value)]++
 			}
 		}
 	}

@@ -27,7 +27,8 @@ func TestCausesOfLosses(t *testing.T) {
 			"send a, crash 0, elect keep=0 unclean=yes",
 			"lost a", "Broker 0 crashed, and broker 1 was elected leader though it was not in sync",
 		},
-		{"an unclean election follows a power cut", "send a, power-off 0, elect keep=0 unclean=yes", "lost a", "after a power cut"},
+		{"an unclean election follows a power cut", "send a, power-off 0, elect keep=0 unclean=yes", "lost a", "Broker 0 lost power, and broker 1 was elected"},
+		{"another replica has lost power", "send a, power-off 1, crash 0, elect keep=0 unclean=yes", "lost a", "crashed, and after a power cut, broker 1"},
 		{
 			"the topic syncs each record",
 			"configure synced=yes, send a, power-off 0, elect keep=0 unclean=yes",
@@ -114,9 +115,12 @@ func TestCausesOfFailedRequests(t *testing.T) {
 			"setback failed error=NOT_LEADER_OR_FOLLOWER, send a acks=0 stored=no",
 			"lost a", "min.insync.replicas=2",
 		},
-		{"a paused broker resumes too late", "crash 0, wait ms=300, restart 0, send a ms=1 response=none stored=no", "abandoned a", "because broker 0 crashed"},
-		{"a request after the pause is cut off", "crash 0, restart 0, send a response=none stored=no", "abandoned a", "!crashed"},
-		{"a pause was long ago", "crash 0, restart 0, wait ms=2000, send a ms=1 response=none stored=no", "abandoned a", "!crashed"},
+		{"a paused broker resumes too late", "pause 0, wait ms=300, restart 0, send a ms=1 response=none stored=no", "abandoned a", "because broker 0 hung"},
+		{"a restarted broker has no old requests", "crash 0, wait ms=300, restart 0, send a ms=1 response=none stored=no", "abandoned a", "!crashed"},
+		{"the only replica is down", "configure replicas=1, crash 0, send a response=none stored=no", "abandoned a", "Fix: Give the topic three replicas"},
+		{"the acks are invalid", "send a error=INVALID_REQUIRED_ACKS", "abandoned a", "Fix: Set acks=all"},
+		{"a request after the pause is cut off", "pause 0, restart 0, send a response=none stored=no", "abandoned a", "!hung"},
+		{"a pause was long ago", "pause 0, restart 0, wait ms=2000, send a ms=1 response=none stored=no", "abandoned a", "!hung"},
 		{"a producer may have no retries", "send a id=7 error=NOT_ENOUGH_REPLICAS", "abandoned a", "Fix: If the client ran out of retries"},
 		{"a producer may end before its retry", "send a id=7 response=none stored=no", "abandoned a", "If the producer ended before"},
 		{
@@ -188,6 +192,9 @@ func TestBadNewsIsShown(t *testing.T) {
 	const exists = "send x client=other conn=9, next-test, "
 	play(t, []situation{
 		{"there is none", "send a, expect a b", "missing b", "flush!Seen"},
+		{"the metadata lacks the topic", exists + "miss-topic, expect a", "missing a", "create the topic before the first send"},
+		{"the only replica crashes", "configure replicas=1, send a, crash 0, expect a b", "missing b", "Fix: Give the topic three replicas"},
+		{"one of three replicas crashes", "configure replicas=3, send a, crash 0, expect a b", "missing b", "!three replicas"},
 		{"another address", exists + "setback advertised, expect a", "missing a", `Seen: At 0.0s, broker 0 advertised it (client "shop").`},
 		{"another address is no cause", exists + "setback advertised, expect a", "missing a", "never reached a broker. Fix: No broker can see why"},
 		{"the client has reached the address", "setback advertised, send a, expect a b", "missing b", "flush!Seen"},

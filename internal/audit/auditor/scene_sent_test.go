@@ -182,7 +182,7 @@ func TestAbsentIDsOfTwoTopics(t *testing.T) {
 		elsewhere := map[string]string{}
 		for _, f := range s.report().Lost() {
 			for _, r := range f.All {
-				_, elsewhere[r.Value], _ = strings.Cut(f.Cause, "; the topic ")
+				_, elsewhere[r.ID], _ = strings.Cut(f.Cause, "; the topic ")
 			}
 		}
 		const hasID = " has a record with this id"
@@ -235,4 +235,13 @@ func TestFirstKeyInTwoPartitionsOfATopic(t *testing.T) {
 			t.Errorf("of %d keys, %q is in the partitions %d and %d, want the key 2 in 0 and 1", count, keys.key, keys.first, keys.second)
 		}
 	}
+}
+
+func TestSentKeepsTheContentsOfALostRecord(t *testing.T) {
+	t.Parallel()
+	afterSteps(t, "send a.paid acks=1, sent a, elect keep=0", func(t *testing.T, s *scene) {
+		if lost := s.report().Lost(); len(lost) != 1 || lost[0].Records[0].Value != "a.paid" || lost[0].Records[0].ID != "a" {
+			t.Errorf("got %+v", lost)
+		}
+	})
 }

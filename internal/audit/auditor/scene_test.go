@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka/internal/audit/advice"
@@ -214,6 +215,7 @@ var verbs = map[string]func(*scene){
 	"wait":      func(s *scene) { time.Sleep(s.millis("ms")) },
 	"crash":     func(s *scene) { s.ledger.NodeChanged(s.argument(), Crashed) },
 	"power-off": func(s *scene) { cutPower(s.ledger, s.argument()) },
+	"pause":     func(s *scene) { s.ledger.NodeChanged(s.argument(), Paused) },
 	"restart":   func(s *scene) { s.ledger.NodeChanged(s.argument(), Running) },
 	"elect":     (*scene).changeLeader,
 	"shrink-isr": func(s *scene) {
@@ -231,6 +233,10 @@ var verbs = map[string]func(*scene){
 	// Clients.
 	"library": func(s *scene) {
 		s.ledger.Greeted(s.client(), &kmsg.ApiVersionsRequest{Version: 3, ClientSoftwareName: s.words[0]})
+	},
+	"miss-topic": func(s *scene) {
+		unknown := kmsg.MetadataResponseTopic{Topic: &s.log.Topic, ErrorCode: kerr.UnknownTopicOrPartition.Code}
+		s.ledger.Answer(s.exchange(&kmsg.MetadataRequest{}, &kmsg.MetadataResponse{Topics: []kmsg.MetadataResponseTopic{unknown}}))
 	},
 	"connect": func(s *scene) { s.exchange(&kmsg.ApiVersionsRequest{}, nil) },
 	"send":    (*scene).produce,

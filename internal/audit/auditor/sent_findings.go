@@ -95,6 +95,17 @@ func (c *sentCheck) add(kind audit.Kind, id *sent.ID, f audit.Finding, first, la
 	c.report.add(c.findingOf(kind, id, f, first, last))
 }
 
+// addGone is [sentCheck.add] for a record that is not in the log. It keeps its key and value, if a broker has seen them.
+func (c *sentCheck) addGone(kind audit.Kind, id *sent.ID, f audit.Finding, r audit.Record) {
+	f = c.findingOf(kind, id, f, r.Offset, r.Offset)
+	if r != (audit.Record{Offset: -1}) {
+		f.All[0].Key = r.Key
+		f.All[0].Value = r.Value
+		f.All[0].Tombstone = r.Tombstone
+	}
+	c.report.add(f)
+}
+
 // findingOf returns the finding that [sentCheck.add] reports.
 func (c *sentCheck) findingOf(kind audit.Kind, id *sent.ID, f audit.Finding, first, last int64) audit.Finding {
 	called := c.Time(id)
@@ -106,7 +117,7 @@ func (c *sentCheck) findingOf(kind audit.Kind, id *sent.ID, f audit.Finding, fir
 	f.Count = 1
 	f.Basis.Identified = 1
 	f.Basis.Origins = nil // The calls end with their test.
-	f.All = []audit.Record{{Offset: first, Time: called, Value: id.Text}}
+	f.All = []audit.Record{{Offset: first, Time: called, Value: id.Text, ID: id.Text}}
 	if f.Time.IsZero() {
 		f.Time = called
 	}

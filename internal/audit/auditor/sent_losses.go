@@ -96,7 +96,7 @@ func (l *lossCheck) judgeAbandoned(number sent.Number) {
 		case l.lacksRecord(number) && l.unread != nil:
 			l.addLoss(number, l.reportedAsSuccess(*r.finding), r.Record)
 		case l.lacksRecord(number) || l.hadNoCall(number, r):
-			l.add(audit.Abandoned, id, *r.finding, r.Offset, r.Offset)
+			l.addGone(audit.Abandoned, id, *r.finding, r.Record)
 		}
 	}
 }
@@ -191,7 +191,7 @@ func (l *lossCheck) addLoss(number sent.Number, f audit.Finding, r audit.Record)
 		f.Cause += "; other records that contain this id have arrived" + l.example(r)
 	}
 	l.reported[number]++
-	l.add(f.Kind, &l.IDs[number], promisedIf(l.IDs[number].Successes > 0, f, r.Offset), r.Offset, r.Offset)
+	l.addGone(f.Kind, &l.IDs[number], promisedIf(l.IDs[number].Successes > 0, f, r.Offset), r)
 }
 
 // example continues a cause with a lost record. Only the first few get one, because equal causes make one finding.

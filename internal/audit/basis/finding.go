@@ -21,6 +21,8 @@ type Finding struct {
 	Library string
 	// Response is that of the request that it blames.
 	Response Response
+	// Replicas are the brokers of that request's partition, or nil if they are not known.
+	Replicas []int32
 	// ExplainedBy is the kind of the finding from which missing or extra records have their cause and time, or "".
 	ExplainedBy string
 	// IsUnacknowledged is set if the records are lost because their sends had no error, although no broker had acknowledged

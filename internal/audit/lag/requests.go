@@ -22,6 +22,7 @@ const groupsKept = 256
 type Requests struct {
 	groups  map[string]*Group
 	unknown []UnknownTopic
+	denials []Denial // the latest first
 }
 
 // request is a request about a group, with its response.

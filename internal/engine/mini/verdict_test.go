@@ -202,7 +202,7 @@ func TestRemedies(t *testing.T) {
 		want string
 		play func(t *testing.T, safe bool) audited
 	}{
-		"Set min.insync.replicas=2 on the topic. Give the topic three replicas, which needs three brokers. " + orSync: {"lost a", func(t *testing.T, safe bool) audited {
+		"Give the topic three replicas, which needs three brokers. Set min.insync.replicas=2 on the topic. " + orSync: {"lost a", func(t *testing.T, safe bool) audited {
 			c := newAudited(t, choose(safe, 3, 1), minikafka.TopicConfig("min.insync.replicas", fmt.Sprint(choose(safe, 2, 1))))
 			c.Produce("orders", 0, minikafka.Values("a")...)
 			c.Leader("orders", 0).PowerOff()

@@ -135,3 +135,19 @@ func TestCauseNeverContradictsTheHistory(t *testing.T) {
 		t.Errorf("an unknown cause has advice: %+v", f)
 	}
 }
+
+func TestStoredRecordIsNotBlamedOnItsProducer(t *testing.T) {
+	t.Parallel()
+	relays := func(h *History) {
+		wrote(Results, "bill a", "bill b", "bill c")(h)
+		h.End = Stopped
+		h.Input = Input{Records: 3, Delivered: true}
+		h.Sources = map[string]Source{}
+		retried("orders", "a", "b", "c")(h)
+	}
+	lacksBill := all(wrote(Results, "bill a", "bill c"), killed)
+	tryAll(t, map[string]trial{
+		"the order is stored": {program: relays, run: lacksBill, want: "lost; early-commit..."},
+		"it is missing too":   {program: relays, run: all(lacksBill, retried("orders", "a", "c")), want: "lost; marked-as-sent..."},
+	})
+}

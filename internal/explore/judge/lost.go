@@ -56,7 +56,23 @@ func (j *judge) addLoss(m *model, d difference, lost []match.Gap) {
 		j.suspect(audit.Lost, m.name, d.Lack(lost[0]))
 		return
 	}
+	if m.name == Results && j.hasStoredOwnInput() {
+		j.addCompared(explain(f, j.causesInGroup(s)...))
+		return
+	}
 	j.addCompared(explain(f, j.causesOfLoss(s)...))
+}
+
+// hasStoredOwnInput reports whether the program consumes only its own records in a group, and all of them are in Kafka.
+// Then its producer cannot be the cause of a missing result.
+func (j *judge) hasStoredOwnInput() bool {
+	for topic := range j.normal.Sources {
+		m := j.normal.models[topic]
+		if m == nil || len(m.compare(j.History, j.Outputs[topic].Records).Missing) > 0 {
+			return false
+		}
+	}
+	return j.Input.Foreign == 0 && j.normal.Commits()
 }
 
 // namesOtherItems reports whether a log that names only some items names others than without faults, as a summary

@@ -138,3 +138,28 @@ func TestFlushIsAdvisedOnlyIfItCanBeMissing(t *testing.T) {
 		}
 	}
 }
+
+func TestHangInCloseNamesOpenSendsBeforeAnExit(t *testing.T) {
+	t.Parallel()
+	for _, closesEarly := range []bool{true, false} {
+		f := inTraffic("kafkajs", 1, func(h *History) {
+			h.Traffic = &Traffic{Topic: "orders", Hang: "did not end", HasStarted: true, IsInClose: true, ClosesEarly: closesEarly}
+		})[0]
+		if (f.Steps[0] == awaitOpenSends[0]) != closesEarly {
+			t.Errorf("with ClosesEarly = %v, the fix is %q", closesEarly, f.Fix)
+		}
+	}
+}
+
+func TestDroppedHandshakeNamesTheOptionOfFranzGo(t *testing.T) {
+	t.Parallel()
+	for library, want := range map[string]bool{"franz-go": true, "sarama": false} {
+		f := inTraffic(library, 1, advised(audit.Lost, advice.Unsent), func(h *History) {
+			h.Audit.Findings[0].Basis.IsUnacknowledged = true
+			h.Traffic.DropsHandshakes = true
+		})[0]
+		if strings.Contains(f.Fix, "AlwaysRetryEOF") != want {
+			t.Errorf("%s gets the fix %q", library, f.Fix)
+		}
+	}
+}

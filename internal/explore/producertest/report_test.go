@@ -201,7 +201,7 @@ func TestAdviceCanApply(t *testing.T) {
 		"an error before the close":   {givesUpEarly, only("single/no-leader"), "Retry for 30 s", []string{"closing the producer"}},
 		"an error in the close":       {both(givesUpEarly, holds(100)), only("single/no-leader"), "closing the producer", nil},
 		"copies without a fault":      {sendsTwice, only("first"), "repeated a send", []string{"pass an id", "Idempotent", "retries"}},
-		"an adapter that stays":       {neverEnds, skip(), "let the adapter exit", []string{"waits for the brokers"}},
+		"an adapter that stays":       {neverEnds, skip(), "wait for the results of its sends, and then exit", []string{"waits for the brokers"}},
 		"a Go close that hangs":       {neverEnds, inGo, "Make the close end", []string{"adapter"}},
 		"a wrong order with acks":     {rearranges(slices.Reverse), only("growing/calls/6"), "the same worker", []string{"acks=0"}},
 		"a close that ends an outage": {both(reportsNoErrors, lacksFlush), only("close-pending"), "down until the code has ended", []string{"down for 35s"}},

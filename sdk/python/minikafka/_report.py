@@ -39,6 +39,7 @@ class Sample(TypedDict, total=False):
     time: str
     key: str
     value: str
+    id: str  # the one that was passed to sent
 
 
 class _Details(TypedDict, total=False):

@@ -10,16 +10,17 @@ import (
 )
 
 // WarnOfDenial logs that ACLs have denied something that a request has asked for, once for each user, operation and resource.
-// It is not for what a response only leaves out of a list.
+// The audit keeps it for a test that fails. It is not for what a response only leaves out of a list.
 func WarnOfDenial(r *broker.Request, op kmsg.ACLOperation, kind kmsg.ACLResourceType, name string) {
 	// Tools add these requests to a list of topics, as sarama's ListTopics and kafka-topics.sh do, and can do without them.
 	onlyLists := r.Key == kmsg.DescribeConfigs || r.Key == kmsg.ListPartitionReassignments
-	if onlyLists || !warns(r.Broker) {
+	if onlyLists {
 		return
 	}
 	user := Text(r.Principal)
 	resource := kind.String() + ":" + Text(name)
-	if !isNew(r.Broker, "denials by ACLs", user+" "+op.String()+" "+resource) {
+	r.Broker.Config.Audit.Denied(Text(r.ClientID), op.String(), resource)
+	if !warns(r.Broker) || !isNew(r.Broker, "denials by ACLs", user+" "+op.String()+" "+resource) {
 		return
 	}
 	remedy := "allow the operation with an ACL, and remove any that denies it"
