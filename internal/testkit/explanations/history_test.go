@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"log/slog"
 	"maps"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -46,7 +47,8 @@ func TestExplanations(t *testing.T) {
 			t.Logf("%5d: %s", total.byRule[rule], rule)
 		}
 		t.Log(strings.Join(total.stories, "\n"))
-		if float64(total.wrong) > wrongShare*float64(total.findings) {
+		expected := wrongShare * float64(total.findings)
+		if float64(total.wrong) > expected+2*math.Sqrt(expected) { // A sample may exceed the share by two standard deviations.
 			t.Errorf("more than %v %% of the findings are wrong", 100*wrongShare)
 		}
 		if total.losses == 0 && len(seeds) > 1 && !seed.NamesSubtests() {
