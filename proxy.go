@@ -29,7 +29,7 @@ func ConnectWith(t TB, config ProxyConfig) *Cluster {
 	}
 	c, err := kafka.Connect(kafka.Config{ProxyConfig: config, Wait: proxy.Patience})
 	check(t, err)
-	engine.Of(c).BeginOwner()
+	engine.Of(c).OwnerIsTest = true
 	t.Cleanup(func() {
 		t.Helper()
 		endTest(log, c, engine.Ending{}, false)

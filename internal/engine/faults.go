@@ -46,10 +46,7 @@ func (t *Test) NoteFault(id int) {
 
 // FailedFault returns why a fault of the test could not do its job, or "". Without mustMatch, only a panic counts.
 func (t *Test) FailedFault(mustMatch bool) string {
-	unlock := t.lock()
-	all := slices.Clone(t.faults)
-	unlock()
-	for _, h := range all {
+	for _, h := range t.now().faults {
 		if mustMatch && h.IsIdle() {
 			t.stage.FinishProducing()
 		}

@@ -20,12 +20,18 @@ type surplus struct {
 	extra     audit.Kind // see [familyOf]
 }
 
+func copyAt(f *audit.Finding, offset int64) surplus {
+	return surplus{topic: f.Topic, partition: f.Partition, offset: offset}
+}
+
+func extrasLike(f audit.Finding) surplus { return surplus{topic: f.Topic, extra: familyOf(f)} }
+
 // extrasIn counts the extra records that clients have written.
 func extrasIn(r *audit.Report) map[surplus]int64 {
 	counts := map[surplus]int64{}
 	for _, f := range r.Find(audit.Extra) {
 		if !auditor.IsInput(f.Producer) {
-			counts[surplus{topic: f.Topic, extra: familyOf(f)}] += f.Count
+			counts[extrasLike(f)] += f.Count
 		}
 	}
 	return counts
@@ -35,48 +41,22 @@ func extrasIn(r *audit.Report) map[surplus]int64 {
 func (t *Test) see(r *audit.Report) {
 	t.passOn(r)
 	t.seenFailing = t.seenFailing.with(failingIn(r))
-	owner := t.stage.tests.named[""]
-	witnesses := []*Test{t, owner}
-	if t == owner { // Any test can ask the shared cluster itself.
-		witnesses = slices.AppendSeq(witnesses, maps.Keys(t.stage.tests.open))
-	}
+	copies, extras := map[surplus]int64{}, extrasIn(r)
 	for _, f := range r.Duplicated() {
 		for _, record := range f.All {
-			for _, witness := range witnesses {
-				witness.seeSurplus(surplus{topic: f.Topic, partition: f.Partition, offset: record.Offset}, 1)
-			}
+			copies[copyAt(&f, record.Offset)] = 1
 		}
 	}
-	for key, count := range extrasIn(r) {
-		if slices.Contains(t.topics, key.topic) {
-			t.seeSurplus(key, count)
-		} else {
-			owner.seeSurplus(key, count)
+	owner := t.stage.tests.named[""]
+	if t == owner { // Any test can ask the shared cluster itself.
+		for other := range t.stage.tests.open {
+			other.seenSurplus = union(other.seenSurplus, copies)
 		}
 	}
-}
-
-func (t *Test) seeSurplus(key surplus, count int64) {
-	if t.seenSurplus == nil {
-		t.seenSurplus = map[surplus]int64{}
-	}
-	t.seenSurplus[key] = count
-}
-
-// hasSeenExtras reports whether the test has got as many records like those of a finding as [extrasIn] counts now.
-func (t *Test) hasSeenExtras(f *audit.Finding, now map[surplus]int64) bool {
-	defer t.lock()()
-	key := surplus{topic: f.Topic, extra: familyOf(*f)}
-	return now[key] <= t.seenSurplus[key]
-}
-
-// hasSeenCopies reports whether the test has got all promised records of a finding as duplicated.
-func (t *Test) hasSeenCopies(f *audit.Finding) bool {
-	defer t.lock()()
-	isNew := func(offset int64) bool {
-		return t.seenSurplus[surplus{topic: f.Topic, partition: f.Partition, offset: offset}] == 0
-	}
-	return !slices.ContainsFunc(f.Basis.Promised, isNew)
+	ofOwner := maps.Clone(extras) // The reports of all tests have its expectations, unless their own replace them.
+	maps.DeleteFunc(ofOwner, func(key surplus, _ int64) bool { return slices.Contains(t.topics, key.topic) })
+	owner.seenSurplus = union(owner.seenSurplus, union(copies, ofOwner))
+	t.seenSurplus = union(t.seenSurplus, union(copies, extras))
 }
 
 // withoutSeen returns a report without the failing findings that any test has got.

@@ -2,7 +2,6 @@ package engine
 
 import (
 	"maps"
-	"slices"
 	"strings"
 	"time"
 
@@ -49,24 +48,11 @@ func (s *Stage) IsShared() bool {
 	return !s.tests.past.ended.IsZero()
 }
 
-// BeginOwner says that the owner is a test, which asks for its verdict.
-func (s *Stage) BeginOwner() {
-	s.tests.mu.Lock()
-	defer s.tests.mu.Unlock()
-	s.tests.ownerIsTest = true
-}
-
 // AwaitsVerdict reports whether a verdict will depend on the cluster's last report.
 func (s *Stage) AwaitsVerdict() bool {
 	owner := s.Owner()
 	defer owner.lock()()
-	return s.RequireNoLoss || len(s.tests.open) > 0 || (s.tests.ownerIsTest && !owner.isEnding)
-}
-
-func (s *Stage) openTests() []*Test {
-	s.tests.mu.Lock()
-	defer s.tests.mu.Unlock()
-	return slices.Collect(maps.Keys(s.tests.open))
+	return s.RequireNoLoss || len(s.tests.open) > 0 || (s.OwnerIsTest && !owner.isEnding)
 }
 
 // beginEnd reports whether all tests that overlap with this one have come to their ends.
@@ -80,7 +66,7 @@ func (t *Test) beginEnd(alone bool) (isLast bool) {
 			return false
 		}
 	}
-	return !t.stage.tests.ownerIsTest || owner.isEnding
+	return !t.stage.OwnerIsTest || owner.isEnding
 }
 
 // End forgets what the test has set up. Tests that begin later ignore its records, and the findings that it has seen.

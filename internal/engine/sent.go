@@ -64,11 +64,11 @@ func (t *Test) NoteIDsVisible() {
 }
 
 // SentTopics returns the topics for which [Test.Sent] was called, sorted by name.
-func (t *Test) SentTopics() []string { return slices.Sorted(maps.Keys(t.sentCalls())) }
+func (t *Test) SentTopics() []string { return slices.Sorted(maps.Keys(t.now().sent)) }
 
 // FailedSends returns the number of calls of [Test.Sent] with an error, and the first error of one topic.
 func (t *Test) FailedSends() (sum int, example string) {
-	for _, calls := range t.sentCalls() {
+	for _, calls := range t.now().sent {
 		count, first := calls.Failures()
 		sum += count
 		example = cmp.Or(example, first)
@@ -77,22 +77,17 @@ func (t *Test) FailedSends() (sum int, example string) {
 }
 
 // SendResults returns what the calls of [Test.Sent] say about one of the [Test.SentTopics].
-func (t *Test) SendResults(topic string) sent.Results { return t.sentCalls()[topic].Results() }
+func (t *Test) SendResults(topic string) sent.Results { return t.now().sent[topic].Results() }
 
 // InvalidBatch returns why a broker has refused a batch for one of the [Test.SentTopics] as invalid, or "".
-func (t *Test) InvalidBatch(topic string) string { return t.sentCalls()[topic].Invalid() }
-
-func (t *Test) sentCalls() map[string]*sent.Calls {
-	defer t.lock()()
-	return maps.Clone(t.sent)
-}
+func (t *Test) InvalidBatch(topic string) string { return t.now().sent[topic].Invalid() }
 
 // unrecognizedIDs returns the failure of a test whose calls could not be checked in a report, or "". The audit has no
 // finding for that.
 func (t *Test) unrecognizedIDs(r *audit.Report) string {
 	for _, topic := range t.SentTopics() {
-		if t.sentCalls()[topic].Coverage().Unrecognized {
-			site := t.latestSite()
+		if t.now().sent[topic].Coverage().Unrecognized {
+			site := t.now().site
 			title := fmt.Sprintf("No record of %q contains an id that was passed to %s, so nothing shows whether they arrived.",
 				topic, callsite.Method(site, "Sent"))
 			return callsite.Prefix(site, title) + "\n\n" + t.text(t.Show(r))

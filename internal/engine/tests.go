@@ -2,6 +2,7 @@ package engine
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -42,10 +43,10 @@ type progress struct {
 	cutOff   []int32 // brokers that a wait for a leader has returned although they were cut off
 	site     string  // see [Test.NoteSite]
 
-	seen        seen // what later tests inherit
-	seenFailing seen // only what was seen as a finding that can fail a test
-	seenSurplus map[surplus]int64
-	caused      basis.Origins // the part of seen that has arisen since it began
+	seen        seen              // what later tests inherit
+	seenFailing seen              // only what was seen as a finding that can fail a test
+	seenSurplus map[surplus]int64 // It is never changed.
+	caused      basis.Origins     // the part of seen that has arisen since it began
 
 	repeat     bool // NoLoss has passed before an accident was over
 	isInformed bool // It has got a report or warnings since its last promise.
@@ -58,9 +59,6 @@ type tests struct {
 	named map[string]*Test
 	open  map[*Test]bool // those that have begun and not ended, without the owner
 	past  past           // at the latest end of a test
-	// ownerIsTest is set if the owner is a test itself, and so overlaps with all others.
-	ownerIsTest bool
-	accepted    []audit.Kind // see [Stage.AcceptAlways]
 }
 
 // Owner returns the test or the suite that has started the cluster.
@@ -98,9 +96,13 @@ func (t *Test) NoteFramework(framework string) {
 	t.framework = framework
 }
 
-func (t *Test) latestSite() string {
+// now returns a copy of the test's progress, which needs no lock.
+func (t *Test) now() progress {
 	defer t.lock()()
-	return t.site
+	p := t.progress
+	p.sent = maps.Clone(p.sent)
+	p.faults = slices.Clone(p.faults)
+	return p
 }
 
 // Expect tells the audit what is meant to arrive during the test.
@@ -115,11 +117,6 @@ func (t *Test) Expect(x auditor.Expectation) error {
 	}
 	t.isInformed = false
 	return nil
-}
-
-func (t *Test) expectedTopics() []string {
-	defer t.lock()()
-	return slices.Clone(t.topics)
 }
 
 // expect is [Test.Expect] for a caller that holds the lock.
@@ -151,15 +148,7 @@ func (t *Test) Audit(topics []string, expected ...auditor.Expectation) *audit.Re
 
 // Report makes a report with the findings of all tests, after [Stage.Settle]. It does not count as a look at the audit.
 func (t *Test) Report(expected ...auditor.Expectation) *audit.Report {
-	r, _ := t.report(expected...)
-	return r
-}
-
-// report is [Test.Report], and also reports whether all accidents were over.
-func (t *Test) report(expected ...auditor.Expectation) (*audit.Report, bool) {
-	unlock := t.lock()
-	own := slices.Clone(t.expected)
-	unlock()
+	own := slices.Clone(t.now().expected)
 	for _, x := range expected {
 		own = slices.DeleteFunc(own, func(replaced auditor.Expectation) bool { return replaced.Topic == x.Topic && replaced.Sent == nil })
 	}
@@ -168,7 +157,7 @@ func (t *Test) report(expected ...auditor.Expectation) (*audit.Report, bool) {
 	if !settled {
 		auditor.Omit(r, unsettled, "it is still under way")
 	}
-	return r, settled
+	return r
 }
 
 // Own returns a report without the findings that earlier tests have seen, and without their events.

@@ -3,6 +3,7 @@ package engine
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -52,7 +53,7 @@ var failing = []audit.Kind{audit.Lost, audit.ReadThenLost, audit.Duplicated, aud
 // Judge gives the verdict on a test that has done its work. [Test.End] follows if the cluster outlives it.
 func (t *Test) Judge(how Ending) Verdict {
 	isLast := t.beginEnd(how.IsAlone) // The report must follow, so that it has the losses of those that have ended before.
-	r, settled := t.report(how.Expected...)
+	r := t.Report(how.Expected...)
 	defer t.closeFindings(r)
 	v := Verdict{Warnings: []string{}, Report: r}
 	if how.RequireNoLoss {
@@ -64,7 +65,7 @@ func (t *Test) Judge(how Ending) Verdict {
 	case t.WillRepeat():
 		v = t.judgeLosses(r, t.withoutSeen(r), "The test checked for losses before its accident was over, and the same check fails now.")
 	}
-	expected := append(t.expectedTopics(), lists.Map(how.Expected, func(x auditor.Expectation) string { return x.Topic })...)
+	expected := slices.Concat(t.now().topics, lists.Map(how.Expected, func(x auditor.Expectation) string { return x.Topic }))
 	if t != t.stage.Owner() && t.stage.HasEnded() && len(expected)+len(t.SentTopics()) > 0 {
 		v.Unmet = "minikafka: the shared cluster was closed before the test's expectations were checked.\nClose it after its tests."
 		return v
@@ -74,25 +75,26 @@ func (t *Test) Judge(how Ending) Verdict {
 	}
 	v.Unmet = cmp.Or(v.Unmet, t.unrecognizedIDs(r), t.FailedFault(true))
 	if v.Unmet == "" {
-		t.warnAtEnd(&v, expected, settled, how.RequireNoLoss)
+		t.warnAtEnd(&v, expected, how.RequireNoLoss)
 	}
 	return v
 }
 
 // breaches returns the findings that fail a test without RequireNoLoss. expected are the topics of its expectations.
 func (t *Test) breaches(r *audit.Report, expected []string, isLast bool) []audit.Finding {
-	calls, extras := t.sentCalls(), extrasIn(r)
+	p, extras := t.now(), extrasIn(r)
 	breaksPromise := func(f audit.Finding) bool {
 		isExpected := slices.Contains(expected, f.Topic)
+		isUnseenCopy := func(offset int64) bool { return p.seenSurplus[copyAt(&f, offset)] == 0 }
 		switch {
 		case f.Kind == audit.Missing:
 			return isExpected
 		case f.Kind == audit.Extra:
-			return isExpected && !auditor.IsInput(f.Producer) && !t.hasSeenExtras(&f, extras)
-		case calls[f.Topic] == nil || len(f.Basis.Promised) == 0:
+			return isExpected && !auditor.IsInput(f.Producer) && extras[extrasLike(f)] > p.seenSurplus[extrasLike(f)]
+		case p.sent[f.Topic] == nil || len(f.Basis.Promised) == 0:
 			return false
 		}
-		return f.IsLoss() || !t.hasSeenCopies(&f)
+		return f.IsLoss() || slices.ContainsFunc(f.Basis.Promised, isUnseenCopy)
 	}
 	found := lists.Filter(r.Findings, breaksPromise)
 	if isLast && len(r.Lost()) > 0 {
@@ -125,13 +127,10 @@ func (t *Test) NoLoss() Verdict {
 }
 
 // WillRepeat reports whether [Test.Judge] has to repeat [Test.NoLoss].
-func (t *Test) WillRepeat() bool {
-	defer t.lock()()
-	return t.repeat
-}
+func (t *Test) WillRepeat() bool { return t.now().repeat }
 
 func (t *Test) becauseOfNoLoss() string {
-	return "The test fails because of " + callsite.Method(t.latestSite(), "RequireNoLoss") + "."
+	return "The test fails because of " + callsite.Method(t.now().site, "RequireNoLoss") + "."
 }
 
 // judgeLosses is the verdict of RequireNoLoss on the part of a report that the test has to answer for.
@@ -149,33 +148,23 @@ func (t *Test) failFor(v *Verdict, findings []audit.Finding, reason string) {
 	if len(v.Failing) == 0 {
 		return
 	}
-	site := t.latestSite()
 	kinds := lists.Map(KindsToAccept(v.Failing), func(kind string) string { return `"` + kind + `"` })
 	v.Unmet = fmt.Sprintf("%s\nIf the test means to cause this, call %s(%s).",
-		t.Failure(v.Report, reason), callsite.Method(site, "Accept"), strings.Join(kinds, ", "))
+		t.Failure(v.Report, reason), callsite.Method(t.now().site, "Accept"), strings.Join(kinds, ", "))
 }
 
 // Accept lets findings of some kinds pass. What the owner accepts also holds for the other tests.
 func (t *Test) Accept(kinds ...audit.Kind) error {
-	if len(kinds) == 0 || slices.ContainsFunc(kinds, func(kind audit.Kind) bool { return !slices.Contains(failing, kind) }) {
-		return fmt.Errorf("%w: cannot accept %q: name some of the kinds that can fail a test, which are %q", cluster.ErrArgument, kinds, failing)
+	if len(kinds) == 0 || slices.ContainsFunc(kinds, func(kind audit.Kind) bool { return !slices.Contains(audit.Kinds(), kind) }) {
+		return fmt.Errorf("%w: cannot accept %q: name some kinds of findings, such as %q", cluster.ErrArgument, kinds, failing)
 	}
 	defer t.lock()()
 	t.accepted = append(t.accepted, kinds...)
 	return nil
 }
 
-// AcceptAlways is [Test.Accept] for all tests, now and later.
-func (s *Stage) AcceptAlways(kinds []audit.Kind) {
-	s.tests.mu.Lock()
-	defer s.tests.mu.Unlock()
-	s.tests.accepted = kinds
-}
-
 func (t *Test) acceptedKinds() []audit.Kind {
-	owner := t.stage.Owner()
-	defer t.lock()()
-	return slices.Concat(t.accepted, owner.accepted, t.stage.tests.accepted)
+	return slices.Concat(t.now().accepted, t.stage.Owner().now().accepted)
 }
 
 // Unaccepted returns the findings that some accepted kinds do not cover.
@@ -205,7 +194,10 @@ func familyOf(f audit.Finding) audit.Kind {
 
 // FinishOpenTests ends the tests that other processes have left open, before the cluster closes. It returns their failures.
 func (s *Stage) FinishOpenTests() (failures string) {
-	for _, t := range s.openTests() {
+	unlock := s.Owner().lock()
+	open := maps.Clone(s.tests.open)
+	unlock()
+	for t := range open {
 		failures = strings.TrimSpace(failures + "\n\n" + t.Judge(Ending{}).Unmet)
 		t.End(false)
 	}
@@ -228,7 +220,7 @@ func (t *Test) Failure(r *audit.Report, reason string) string {
 	shown := t.Show(r)
 	shown.Findings = slices.Clone(shown.Findings)
 	for i, f := range shown.Findings {
-		shown.Findings[i].Site = cmp.Or(f.Site, t.latestSite())
+		shown.Findings[i].Site = cmp.Or(f.Site, t.now().site)
 	}
 	if reason != "" {
 		shown.Limits = append([]string{reason}, shown.Limits...)

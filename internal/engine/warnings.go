@@ -40,7 +40,7 @@ func (t *Test) NoteLeader(broker int32) {
 func (t *Test) warnOfDoubts(v *Verdict, own *audit.Report) {
 	advice := ""
 	if len(own.Find(audit.Abandoned)) > 0 {
-		advice = fmt.Sprintf(gaveUp, callsite.Method(t.latestSite(), "Expect")) + "\n"
+		advice = fmt.Sprintf(gaveUp, callsite.Method(t.now().site, "Expect")) + "\n"
 	}
 	limits := basis.NotesAbout(own.Basis.Notes, append([]audit.Kind{audit.Abandoned}, failing...))
 	switch {
@@ -59,7 +59,7 @@ func (t *Test) warnOfDoubts(v *Verdict, own *audit.Report) {
 func isEmpty(r *audit.Report) bool { return len(r.Producers)+len(r.Findings) == 0 }
 
 // warnAtEnd adds the warnings of [Test.Judge], each once. hasDoubts is set if those of RequireNoLoss have the findings.
-func (t *Test) warnAtEnd(v *Verdict, expected []string, settled, hasDoubts bool) {
+func (t *Test) warnAtEnd(v *Verdict, expected []string, hasDoubts bool) {
 	unlock := t.lock()
 	cutOff, isInformed := t.cutOff, t.isInformed
 	t.cutOff = nil
@@ -73,21 +73,17 @@ func (t *Test) warnAtEnd(v *Verdict, expected []string, settled, hasDoubts bool)
 	if isInformed || len(expected)+len(topics) == 0 {
 		return
 	}
-	var unjudged []string
+	unjudged := []string{unsettled} // The report's other notes are about rules that the calls of Sent do not need.
 	if len(expected) > 0 {
 		unjudged = basis.Unjudged(v.Report.Only(expected...).Basis.Notes, failing)
-	} else if !settled {
-		unjudged = []string{unsettled}
 	}
-	calls := t.sentCalls()
 	for _, topic := range topics {
 		if total := v.Report.Basis.Sent[topic]; total.Successes == 0 {
 			v.warn("all sends to %q have failed, so the test did not check their records. The first error was %.300q", topic, total.FirstError)
 		}
-		if calls[topic].Coverage().Unread && !slices.Contains(unjudged, sent.Unread(topic)) {
-			unjudged = append(unjudged, sent.Unread(topic))
-		}
+		unjudged = append(unjudged, sent.Unread(topic))
 	}
+	unjudged = lists.Filter(v.Report.Unjudged, func(what string) bool { return slices.Contains(unjudged, what) })
 	if !hasDoubts {
 		v.warnOfFindings(t.Own(v.Report.Only(append(topics, expected...)...)), topics)
 	}
