@@ -52,7 +52,7 @@ for (const [ending, code] of [['', 1], ["process.kill(process.pid, 'SIGKILL')", 
     const { status, stderr } = spawnSync(process.execPath, ['-e', program], { env: { ...process.env, ...kafka.env }, encoding: 'utf8' })
     const failure = await kafka.close().catch(String)
     assert.equal(status, code)
-    assert.match(code ? stderr : failure, /Lost: "order-2"/)
+    assert.match(code ? stderr : failure, /Lost: .*order-2/)
   })
 }
 

@@ -56,13 +56,12 @@ func (s *Stage) AwaitsVerdict() bool {
 }
 
 // beginEnd reports whether all tests that overlap with this one have come to their ends.
-func (t *Test) beginEnd(alone bool) (isLast bool) {
+func (t *Test) beginEnd() (isLast bool) {
 	owner := t.stage.Owner()
 	defer t.lock()()
 	t.isEnding = true
 	for other := range t.stage.tests.open {
-		isWaiting := alone && other.waitsFor(t)
-		if !other.isEnding && !isWaiting {
+		if !other.isEnding {
 			return false
 		}
 	}
@@ -70,7 +69,8 @@ func (t *Test) beginEnd(alone bool) (isLast bool) {
 }
 
 // End forgets what the test has set up. Tests that begin later ignore its records, and the findings that it has seen.
-// alone is [Ending.IsAlone]. The tests that wait then ignore the findings that it has caused and seen.
+// alone is set if the other open tests are its parents, or wait in t.Parallel. Those that wait then ignore the findings
+// that it has caused and seen.
 func (t *Test) End(alone bool) {
 	s := t.stage
 	owner := s.Owner()

@@ -41,8 +41,6 @@ type Ending struct {
 	RequireNoLoss bool
 	// IsDecided leaves out all other checks, because the test has failed, was skipped, or is a run of an exploration.
 	IsDecided bool
-	// IsAlone is set if the other open tests are parents of this one, or wait in t.Parallel.
-	IsAlone bool
 	// Expected replaces the test's expectations for its topics.
 	Expected []auditor.Expectation
 }
@@ -52,7 +50,7 @@ var failing = []audit.Kind{audit.Lost, audit.ReadThenLost, audit.Duplicated, aud
 
 // Judge gives the verdict on a test that has done its work. [Test.End] follows if the cluster outlives it.
 func (t *Test) Judge(how Ending) Verdict {
-	isLast := t.beginEnd(how.IsAlone) // The report must follow, so that it has the losses of those that have ended before.
+	isLast := t.beginEnd() // The report must follow, so that it has the losses of those that have ended before.
 	r := t.Report(how.Expected...)
 	defer t.closeFindings(r)
 	v := Verdict{Warnings: []string{}, Report: r}
