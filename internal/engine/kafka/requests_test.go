@@ -71,14 +71,18 @@ func TestAuditWithoutConfigs(t *testing.T) {
 // With ZooKeeper, all brokers but one refuse these requests.
 func TestOnlyTheControllerChangesTopics(t *testing.T) {
 	t.Parallel()
-	for refusing := range int32(2) {
-		c, w := behindProxy(t, "3.9")
-		c.Fault(faults.Fault{
-			APIs:    []string{"CreateTopics", "DeleteTopics", "ElectLeaders", "AlterPartitionReassignments"},
-			Brokers: []int32{refusing}, Error: "NOT_CONTROLLER", Count: faults.Always,
-		})
-		w.Check("3.9")
-	}
+	c, w := behindProxy(t, "3.9")
+	var refusing sync.Map // by request: the broker that was asked first
+	c.Fault(faults.Fault{
+		APIs: []string{"CreateTopics", "DeleteTopics", "ElectLeaders", "AlterPartitionReassignments"}, Count: faults.Always,
+		Handle: func(q *faults.Request) (kmsg.Response, error) {
+			if first, _ := refusing.LoadOrStore(q.Body.Key(), q.Broker); first == q.Broker {
+				return faults.Refuse(q.Body, kerr.NotController.Code), nil
+			}
+			return q.Work()
+		},
+	})
+	w.Check("3.9")
 }
 
 // proxyID is the client id of the proxy's own requests.
