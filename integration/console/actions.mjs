@@ -148,6 +148,8 @@ test('messages name the fields of the page', async t => {
   await refuse('fault add', { '--skip': 'x' }, /^skip "x": this is not a number$/)
   await refuse('fault add', { '--api': 'Nope', '--error': 'NOPE' }, /^api has the unknown request "Nope".* error is "NOPE"/)
   await refuse('disk', { 'fault=value': 'x=1' }, /^unknown disk fault "x=1"$/)
+  await refuse('lose', { share: '5' }, /^the share must be between 0 and 1/)
+  await refuse('chaos', { time: '-1s' }, /^time is -1s/)
   await refuse('Write a record', { headers: 'trace' }, /^Headers: write name=value instead of "trace".$/)
   await ui.page.route(/api\/do/, route => route.fulfill({ json: { error: 'minikafka: timed out waiting for a leader; the cluster now:\nbroker 0' } }), { times: 1 })
   await refuse('Write a record', {}, /^timed out waiting for a leader$/)

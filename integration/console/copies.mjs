@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { open, orders, repeat, start } from './harness.mjs'
+import { freePort, open, orders, repeat, start } from './harness.mjs'
 
 /** @typedef {Awaited<ReturnType<open>>} UI */
 
@@ -83,6 +83,23 @@ test('the copies have the configs of topics and brokers, also after a crash of a
   const script = await expectFailure(ui, /Lost: .*a book/)
   assert.match(script, /run .*--set=min.insync.replicas=2.*--set=1:num.io.threads=3.*\n.*create.*--set=retention.ms=86400001/)
   assert.doesNotMatch(script, /secret|listener/)
+})
+
+test("the copies have a topic's config that overrides the brokers' with Kafka's default", async t => {
+  const { cluster, ui } = await begin(t, '--set=min.insync.replicas=2')
+  await cluster.command('topics', 'alter', 'orders', '--set=min.insync.replicas=1')
+  await write(ui)
+  assert.match(await ui.copy('Shell script'), /create --set=min.insync.replicas=1 orders/)
+})
+
+test('the copies leave the address of a restarted broker to the cluster on the page', async t => {
+  const { ui } = await begin(t)
+  await ui.act('crash', '[aria-label="broker 2"]')
+  await ui.press('restart', '.verbs')
+  await ui.submit({ node: '2', '--listen': `127.0.0.1:${await freePort()}` })
+  assert.match(await ui.verdict(), /^On a new cluster, the test has passed/)
+  await ui.press('Close')
+  await repeat(ui)
 })
 
 test('a write to another topic does not pass for the record of an accident', async t => {

@@ -35,7 +35,7 @@ func setupOf(o cluster.Options) setup {
 		kept := map[string]string{}
 		for name, value := range all {
 			config := configs.Lookup(configs.Broker, name)
-			mayBePassword := config == nil || config.Sensitive()
+			mayBePassword := config == nil || config.Type == configs.Password
 			isSetByUser := !slices.Contains(o.FitConfigs, name)
 			if isSetByUser && !mayBePassword && !ofThisCluster.MatchString(name) {
 				kept[name] = value
@@ -66,6 +66,7 @@ type replay struct {
 
 func (s setup) start(test replay) (cluster.Cluster, error) {
 	return minikafka.New(minikafka.BrokerIDs(test.Brokers...), minikafka.Controllers(test.Controllers), func(o *cluster.Options) {
+		o.Engine = "minikafka" // $MINIKAFKA_ENGINE could start Apache Kafka, whose processes may outlive this one.
 		o.KafkaVersion = s.Version
 		if s.KafkaTimings {
 			o.Timings = cluster.KafkaTimings()

@@ -19,7 +19,7 @@ func TestSetupLeavesOutPasswordsPathsAndListeners(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(s.Close)
-	want := map[string]string{"min.insync.replicas": "2", "log.dir.failure.timeout.ms": "1000"}
+	want := map[string]string{"min.insync.replicas": "2", "log.dir.failure.timeout.ms": "1000", "super.users": "User:ANONYMOUS"}
 	all := maps.Clone(want)
 	for _, name := range []string{
 		"delegation.token.secret.key", "plugin.password", "log.dirs", "metadata.log.dir", "ssl.keystore.location",
@@ -60,5 +60,20 @@ func TestRehearsalRunsOnAnotherCluster(t *testing.T) {
 	strict := strings.Replace(test, `"optional":true`, `"optional":false`, 1)
 	if _, answer := (request{method: "POST", url: page + "api/rehearse"}).send(t, strict); !strings.Contains(string(answer), "release: copy/0 is not held") {
 		t.Errorf("a step that fails gives %s", answer)
+	}
+}
+
+func TestRehearsalStartsNoApacheKafka(t *testing.T) {
+	c := minikafka.Start(t, minikafka.Brokers(1)).Unchecked()
+	t.Setenv("MINIKAFKA_ENGINE", "kafka")
+	t.Setenv("KAFKA_HOME", t.TempDir())
+	s, err := console.Listen(":0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(s.Close)
+	s.Serve(c, control.NewExecutor(c), cluster.Options{})
+	if _, answer := (request{method: "POST", url: s.URL + "api/rehearse"}).send(t, `{"brokers":[0],"controllers":1}`); string(answer) != "[]" {
+		t.Errorf("a test without steps gives %s, want no findings", answer)
 	}
 }

@@ -3,6 +3,7 @@ package console
 import (
 	"context"
 	"errors"
+	"maps"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -64,7 +65,8 @@ func (v views) status(context.Context, struct{}) (object, error) {
 	}, nil
 }
 
-// configs returns a topic's configs, and again those that differ from Kafka's defaults.
+// configs returns a topic's configs, and again those that differ from Kafka's defaults, and those that a copied test sets.
+// A topic may set a config to Kafka's default in order to override a config of the brokers.
 func (v views) configs(_ context.Context, q struct{ Topic string }) (object, error) {
 	all, err := v.stage.TopicConfigs(q.Topic)
 	changed, defaults := map[string]string{}, configs.BrokerValues{}.Topic(nil)
@@ -73,7 +75,13 @@ func (v views) configs(_ context.Context, q struct{ Topic string }) (object, err
 			changed[name] = value
 		}
 	}
-	return object{"all": all, "changed": changed}, err
+	copied := maps.Clone(changed)
+	for name, value := range v.stage.TopicOverrides([]string{q.Topic})[q.Topic] {
+		if configs.Lookup(configs.Topic, name) != nil {
+			copied[name] = value
+		}
+	}
+	return object{"all": all, "changed": changed, "copied": copied}, err
 }
 
 // sizesWithin is how long the page waits for a broker's sizes.

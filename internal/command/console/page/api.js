@@ -16,7 +16,8 @@ const fieldOf = name => name.replace(/([a-z])([A-Z])/g, '$1-$2').toLowerCase().r
 export const reword = error => error
   .replace(/; the cluster now:.*/s, '')
   .replace(/minikafka: (bad argument: )?|: see minikafka [a-z ]+$/gm, '')
-  .replace(/^--/, '')
+  .replace(/^(--|(Chaos|Delay|Disk|Lose|Split): )/, '')
+  .replace(/^For is|\bFor$/, words => words.replace('For', 'time'))
   .replace(/Fault\.(\w+)(.*)/g, (_, name, rest) => fieldOf(name) + rest.replace(/, (\w+) or Handle$/, ' or $1').replace(/\b(Error|Delay[A-Z]\w+)\b/g, fieldOf))
   .replace(/\b(Restart|Resume|Crash|PowerOff|Shutdown)\b/g, fieldOf)
   .replace('AddBroker', 'add')

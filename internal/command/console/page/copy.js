@@ -81,7 +81,7 @@ async function addConfigs(steps) {
   for (const step of steps.filter(s => s.verb === 'topics create' && !s.configs)) {
     const [topic] = step.args[0].split(/[=:]/)
     try {
-      step.configs = Object.entries((await api('configs', { topic })).changed).map(config => config.join('='))
+      step.configs = Object.entries((await api('configs', { topic })).copied).map(config => config.join('='))
     } catch {
       step.note = 'The configs of this topic could not be read.'
     }

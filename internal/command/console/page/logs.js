@@ -37,7 +37,7 @@ export function logsCard() {
     h('thead', {}, h('tr', {}, h('th', {}, 'offset'), p.logs.map(log => heading(p, log)))),
     h('tbody', {}, rows),
     h('tfoot', {}, h('tr', {}, h('td'), p.replicas.map(id => h('td', {}, truncation(id)))))),
-  end === 0 && p.replicas.every(logOf) && note('No records yet. Start your producer, or write a record.')), troubles())
+  end === 0 && p.replicas.every(logOf) && note('No records. Start your producer, or write a record.')), troubles())
 }
 
 /** @param {Partition} p @param {Replica} log */

@@ -92,7 +92,9 @@ function stepOf({ command, result, states, failed }, numbered) {
   const isSkipped = (/** @type {string} */ node) => stops ? !['running', 'paused'].includes(states[node]) : command.verb === 'restart' && states[node] === 'running'
   const nodes = result?.nodes?.filter(node => !isSkipped(node))
   const hasNoEffect = nodes?.length === 0 || (args.length === 0 && command.args.length > 0)
-  return hasNoEffect ? undefined : { ...command, args, nodes, id: result?.id, optional: failed, note: failed ? 'This write has failed.' : '' }
+  // The address of a restart belongs to the cluster on the page. Its clients must not reach a test's broker.
+  const flags = command.flags?.listen ? { ...command.flags, listen: '127.0.0.1:0' } : command.flags
+  return hasNoEffect ? undefined : { ...command, args, flags, nodes, id: result?.id, optional: failed, note: failed ? 'This write has failed.' : '' }
 }
 
 /** Leaves out the records of earlier findings, and those that were clicks. @param {Audit} audit @param {Click[]} clicks @returns {Set<Victim>} */

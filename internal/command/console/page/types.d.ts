@@ -76,7 +76,7 @@ interface Answers {
   value: Bytes
   partition: number
   recheck: Record<number, Stored['Transaction'] | Stored['missing'] | ''>
-  configs: { all: Strings, changed: Strings }
+  configs: { all: Strings, changed: Strings, copied: Strings }
   groups: { groups: Group[], total: number }
   producers: { producers: Batches[], settings: { producer: Producer }[] | null, total: number }
   sizes: Record<string, number>
