@@ -215,6 +215,6 @@ func TestChangesAreReported(t *testing.T) {
 			change := <-changes
 			got = append(got, fmt.Sprintf("%s %s %v at %d", change.Topic, names[change.Kind], change.ISR, change.End))
 		}
-		c.want("the changes", strings.Join(got, ", "), "orders led [] at 0, orders ISR [0 1] at 1, orders led [] at 1, orders truncated [] at 1")
+		c.want("the changes", strings.Join(got, ", "), "orders led [0 1 2] at 0, orders ISR [0 1] at 1, orders led [0 1] at 1, orders truncated [] at 1")
 	}, func(m *replication.ManagerConfig) { m.Observe = func(c replication.Change) { changes <- c } })
 }
