@@ -110,8 +110,9 @@ func shape(text string) string {
 func describe(examples map[string]string) string {
 	var table, rest strings.Builder
 	shownFor := map[string]string{}
+	report := regexp.MustCompile(`("(?:story|unmet)": "[^"\\]*\\n).*"`) // Its first line is enough as an example.
 	for _, line := range slices.Sorted(maps.Keys(examples)) {
-		result := fold([]byte(examples[line]), "    ")
+		result := report.ReplaceAllString(fold([]byte(examples[line]), "    "), `${1}…"`)
 		switch first, isShown := shownFor[shape(result)]; {
 		case !strings.Contains(result, "\n"):
 			fmt.Fprintf(&table, "| `%s` | `%s` |\n", line, result)
