@@ -14,12 +14,14 @@ var (
 	// placeholder is ${name}, or ${{text}}, which Java leaves as it is.
 	placeholder = regexp.MustCompile(`\$\{\{.*?(?:\}\}|$)|\$\{[^}]*\}`)
 	escapes     = strings.NewReplacer(`\`, `\\`, `"`, `\"`, "\n", `\n`, "\r", `\r`)
+	// quotedOrSlash also lets a single slash begin a comment, as Java does.
+	quotedOrSlash = regexp.MustCompile(quotedOrComment.String() + `|/.*`)
 )
 
 // Section returns the first of the named sections that a file has, as a value for sasl.jaas.config, or "". It fills in ${name}
 // from Java's system properties. It refuses what Java refuses, and its errors quote no value.
 func Section(file string, properties map[string]string, names ...string) (config string, err error) {
-	all := tokens(file, quotedOrComment)
+	all := tokens(file, quotedOrSlash)
 	if err := checkSyntax(all); err != nil {
 		return "", err
 	}
@@ -30,12 +32,17 @@ func Section(file string, properties map[string]string, names ...string) (config
 			continue
 		}
 		value, missing := expand(unquote(t.value), properties)
-		if len(missing) > 0 {
+		if len(missing) > 0 && isLogin(unquote(t.name)) { // Elsewhere it may be one of Java's own, such as user.home.
 			return "", fmt.Errorf("line %d: %q has no value: add %q to KAFKA_OPTS", t.line, "${"+missing[0]+"}", "-D"+missing[0]+"=VALUE")
 		}
 		words = append(words, t.name+`="`+escapes.Replace(value)+`"`)
 	}
 	return strings.Join(words, " "), nil
+}
+
+// isLogin reports whether an option says who may log in.
+func isLogin(option string) bool {
+	return strings.HasPrefix(option, "user_") || option == "username" || option == "password"
 }
 
 // section returns the tokens between the braces of the first named section that has any.

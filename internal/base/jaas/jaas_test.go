@@ -26,9 +26,11 @@ var files = []struct{ text, options, err string }{
 	{`"KafkaServer" /* c */ { a.Plain OPTIONAL a=b; };`, "a:b", ""},
 	{`Client { a.Plain required c="KafkaServer { d=e }"; };` + server("a=b"), "a:b", ""},
 	{server("a=b") + "/* " + server("c=d"), "a:b", ""},
+	{"/ users\n" + server("a=b / c=d\n"), "a:b", ""},
+	{server(`keyTab="${user.home}/k"`), "keyTab:${user.home}/k", ""}, // Java fills that in, but brokers do not use it.
 
-	{server(`a="${q}"`), "", `line 3: "${q}" has no value`},
-	{server(`a="${empty}"`), "", `"-Dempty=VALUE"`},
+	{server(`user_a="${q}"`), "", `line 3: "${q}" has no value`},
+	{server(`password="${empty}"`), "", `"-Dempty=VALUE"`},
 	{server("a=b\r# c=secret"), "", "line 4: # does not begin a comment"},
 	{server("a=123"), "", `line 3: Kafka expects name="value"`},
 	{server("a='secret'"), "", "line 3"},
