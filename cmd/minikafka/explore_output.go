@@ -92,8 +92,8 @@ func (f *exploreFlags) judgeSaved(cmd *cobra.Command, o *clientOptions, args []s
 func (f *exploreFlags) save(r *report.Report, stdout io.Writer) error {
 	html := func(w io.Writer) error { return export.HTML(w, r) }
 	junit := func(w io.Writer) error { return export.JUnit(w, r) }
-	secrets := findPasswords(f.users, f.set, f.program.Args)
-	return errors.Join(writeReport("--html", f.page, secrets.masking(html), stdout), writeReport("--junit", f.junit, secrets.masking(junit), stdout))
+	passwords := append(findPasswords(f.users, f.set, f.program.Args), f.passwords...)
+	return errors.Join(writeReport("--html", f.page, masking(html, passwords), stdout), writeReport("--junit", f.junit, masking(junit, passwords), stdout))
 }
 
 var (

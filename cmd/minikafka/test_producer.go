@@ -169,6 +169,7 @@ func (f *testProducerFlags) writeReport(r *producertest.Report, args []string, a
 	case text != "":
 		_, _ = fmt.Fprintln(stdout, text)
 	}
-	junit := findPasswords(f.users, f.set, args).masking(func(w io.Writer) error { return export.ProducerJUnit(w, r) })
+	passwords := append(findPasswords(f.users, f.set, args), f.passwords...)
+	junit := masking(func(w io.Writer) error { return export.ProducerJUnit(w, r) }, passwords)
 	return exitOfVerdict(r.Fails(), r.Interrupted, r.Err(), errors.Join(unprinted, writeReport("--junit", f.junit, junit, stdout)))
 }

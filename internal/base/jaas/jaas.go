@@ -70,6 +70,16 @@ func unquote(text string) string {
 // Options returns the options of all login modules in a config.
 func Options(config string) map[string]string { return options(tokens(config, valueOrComment)) }
 
+// Passwords returns the passwords in a config.
+func Passwords(config string) (all []string) {
+	for option, value := range Options(config) {
+		if isLogin(option) && option != "username" {
+			all = append(all, value)
+		}
+	}
+	return all
+}
+
 // OptionsOf returns the options of the first login module of a class, which is named without its package.
 func OptionsOf(class, config string) map[string]string {
 	module := tokens(config, valueOrComment)
