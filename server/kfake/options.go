@@ -44,6 +44,7 @@ func newConfig(opts []Opt) *config {
 		"group.share.min.heartbeat.interval.ms": "1", "group.share.min.session.timeout.ms": "1",
 	}
 	c.FitReplicas = true
+	c.DropProtection = true // As in kfake, only the options of this start say whether clients log in.
 	c.Refusals = slog.New(slog.NewTextHandler(os.Stderr, nil)).With("from", "minikafka")
 	for _, opt := range opts {
 		opt(c)

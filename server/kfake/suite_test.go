@@ -128,6 +128,13 @@ func TestAutoCreationAndDataDir(t *testing.T) {
 	}
 }
 
+func TestDataDirOpensWithoutSASL(t *testing.T) {
+	t.Parallel()
+	dir := kfake.DataDir(t.TempDir())
+	start(t, dir, kfake.NumBrokers(1), kfake.SeedTopics(1, "orders"), kfake.EnableSASL(), kfake.EnableACLs()).Close()
+	equal(t, "offset", produce(t, connect(t, start(t, dir, kfake.NumBrokers(1)))), 0)
+}
+
 func TestControlOrder(t *testing.T) {
 	t.Parallel()
 	c := start(t)
