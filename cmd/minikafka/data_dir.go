@@ -3,6 +3,7 @@ package main
 import (
 	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
 	"strings"
 
@@ -50,7 +51,7 @@ func (f *serveFlags) adviseOnFoundDir(err error) error {
 // placeClientFiles returns the directory for what clients need to connect. In a directory that may be Kafka's it creates
 // none, because Kafka refuses to start beside a directory that is no partition.
 func (f *serveFlags) placeClientFiles(c cluster.Cluster) (dir string, remove func() error, err error) {
-	if f.foundDataDir {
+	if _, err := os.Stat(filepath.Join(c.DataDir(), "meta.properties")); err == nil || f.foundDataDir {
 		return datadir.Temporary()
 	}
 	return filepath.Join(c.DataDir(), "clients"), func() error { return nil }, nil

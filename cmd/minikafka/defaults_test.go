@@ -50,6 +50,18 @@ func TestServeKeepsItsDataInLogDirs(t *testing.T) {
 	}
 }
 
+func TestDataDirOfKafkaGetsNoFolder(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	if err := os.WriteFile(filepath.Join(dir, "meta.properties"), []byte("version=1\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	newPlace(t).serve(freePorts, "--brokers=1", "--no-sync", "--data-dir="+dir)
+	if _, err := os.Stat(filepath.Join(dir, "clients")); err == nil {
+		t.Error("Kafka would refuse the directory clients")
+	}
+}
+
 func TestApacheKafkaStaysFresh(t *testing.T) {
 	t.Parallel()
 	dir, _ := logDirs(t)
