@@ -24,6 +24,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -181,9 +182,10 @@ final class Server {
 
     /** Returns the line that has called into this package, such as "OrdersTest.java:31". A failure begins with it. */
     static String site() {
-        String own = Server.class.getPackageName() + ".";
+        // Other packages below ours belong to other projects of the same account.
+        String own = Pattern.quote(Server.class.getPackageName()) + "(\\.spring)?\\.[^.]+";
         return StackWalker.getInstance()
-                .walk(frames -> frames.filter(frame -> !frame.getClassName().startsWith(own) && frame.getFileName() != null).findFirst())
+                .walk(frames -> frames.filter(frame -> !frame.getClassName().matches(own) && frame.getFileName() != null).findFirst())
                 .map(frame -> frame.getFileName() + ":" + frame.getLineNumber())
                 .orElse("");
     }
