@@ -172,7 +172,9 @@ func (c claim) hasFault(property func(*fault) bool) bool {
 	return slices.ContainsFunc(c.faults, func(f *fault) bool { return f.how == c.how && f.brokersAre(c.brokers...) && property(f) })
 }
 
-func (c claim) beginsFault() bool { return c.hasFault(func(f *fault) bool { return f.from.Equal(c.at) }) }
+func (c claim) beginsFault() bool {
+	return c.hasFault(func(f *fault) bool { return f.from.Equal(c.at) })
+}
 
 func (c claim) endsFault() bool {
 	return slices.ContainsFunc(c.faults, func(f *fault) bool { return f.isOfNode(c.brokers[0]) && f.until.Equal(c.at) })
@@ -192,7 +194,9 @@ func (c claim) hasReign(property func(reign) bool) bool {
 
 func (c claim) wasAppointed() bool { return c.hasReign(func(reign) bool { return true }) }
 
-func (c claim) wasElectedOutOfSync() bool { return c.hasReign(func(r reign) bool { return !r.wasInSync }) }
+func (c claim) wasElectedOutOfSync() bool {
+	return c.hasReign(func(r reign) bool { return !r.wasInSync })
+}
 
 func (c claim) ledWithout() bool {
 	return c.hasReign(func(r reign) bool { return !c.record.isOn(r.broker, moment(r.from.Add(settling))) })

@@ -119,7 +119,9 @@ func play(t *testing.T, s script) *history {
 		h.start(t)
 		ctx, stopWatching := context.WithCancel(t.Context())
 		var watching sync.WaitGroup
-		watching.Go(func() { _ = engine.Of(h.cluster).Await(ctx, "the end", func() bool { return h.noteMetadata() && ctx.Err() != nil }) })
+		watching.Go(func() {
+			_ = engine.Of(h.cluster).Await(ctx, "the end", func() bool { return h.noteMetadata() && ctx.Err() != nil })
+		})
 		defer watching.Wait()
 		defer stopWatching()
 
