@@ -21,6 +21,9 @@ import (
 	"github.com/minikafka/minikafka/server/audit"
 )
 
+// errNothingAudited ends a command whose --fail-on had no record to check.
+var errNothingAudited = errors.New(engine.NothingAudited) //nolint:staticcheck // The user reads these sentences as they are.
+
 // stdoutPage is the value of --html for standard output.
 const stdoutPage = "-"
 
@@ -68,7 +71,7 @@ func (f *auditFlags) send(cmd *cobra.Command, o *clientOptions, req control.Requ
 		f.explain(cmd.ErrOrStderr(), f.failing(&r.Report), o.json)
 		return &exitError{code: exitFound}
 	case len(f.failOn) > 0 && r.IsBlank:
-		return failure(errors.New(engine.NothingAudited))
+		return failure(errNothingAudited)
 	}
 	return nil
 }

@@ -92,28 +92,7 @@ func (l SlowLink) String() string {
 // String is the status as a table.
 func (s Status) String() string {
 	var out strings.Builder
-	w := tabwriter.NewWriter(&out, 0, 0, 2, ' ', 0)
-	for _, c := range s.Controllers {
-		role := string(c.State)
-		if c.Active {
-			role += ", active"
-		}
-		line(w, "controller %d\t%s", c.ID, role)
-	}
-	for _, b := range s.Brokers {
-		state := string(b.State)
-		if b.State == Running && b.Fenced {
-			state += ", fenced"
-		} else if b.State == Running && !b.Registered {
-			state += ", not registered"
-		}
-		rack := ""
-		if b.Rack != "" {
-			rack = "rack " + b.Rack
-		}
-		line(w, "broker %d\t%s\t%s\t%s", b.ID, state, b.addresses(), rack)
-	}
-	_ = w.Flush() // a strings.Builder takes all
+	s.writeNodes(&out)
 	for _, b := range s.Brokers {
 		if b.Disk != nil {
 			line(&out, "disk of broker %d: %v", b.ID, b.Disk)
@@ -135,6 +114,31 @@ func (s Status) String() string {
 		line(&out, "%s", trouble)
 	}
 	return out.String()
+}
+
+func (s Status) writeNodes(out *strings.Builder) {
+	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
+	for _, c := range s.Controllers {
+		role := string(c.State)
+		if c.Active {
+			role += ", active"
+		}
+		line(w, "controller %d\t%s", c.ID, role)
+	}
+	for _, b := range s.Brokers {
+		state := string(b.State)
+		if b.State == Running && b.Fenced {
+			state += ", fenced"
+		} else if b.State == Running && !b.Registered {
+			state += ", not registered"
+		}
+		rack := ""
+		if b.Rack != "" {
+			rack = "rack " + b.Rack
+		}
+		line(w, "broker %d\t%s\t%s\t%s", b.ID, state, b.addresses(), rack)
+	}
+	_ = w.Flush() // a strings.Builder takes all
 }
 
 // explainedPartitions limits the partitions of one topic that get a line of their own in [Status.Troubles].

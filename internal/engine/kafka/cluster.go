@@ -129,7 +129,7 @@ func (c *Cluster) Audit() *audit.Report { return c.Stage().Audit() }
 func (c *Cluster) audit(expected ...auditor.Expectation) *audit.Report {
 	ctx, cancel := c.deadline()
 	defer cancel()
-	return c.Proxy.AuditExpecting(ctx, expected...)
+	return c.AuditExpecting(ctx, expected...)
 }
 
 // Fault implements [cluster.Cluster].

@@ -32,7 +32,7 @@ func (c *Cluster) produceOnLeader(topic string, partition int32, records []clust
 	timeout := c.Stage().AskUntil(ctx, "a leader that takes the records", func() error {
 		var leader cluster.Node
 		if leader, err = c.WaitLeaderContext(ctx, topic, partition); err != nil {
-			return nil
+			return nil //nolint:nilerr // This only ends the attempts. The error is returned below.
 		}
 		offset, err = c.produce(ctx, leader.ID(), topic, partition, -1, records)
 		if offset < 0 && isNotLeader(err) {

@@ -8,7 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
-	"testing"
+	"testing" //nolint:depguard // The tests of two modules share this package.
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
