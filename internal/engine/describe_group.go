@@ -37,6 +37,15 @@ func DescribeGroup(ctx context.Context, of Asker, coordinator int32, id string) 
 	return g, err
 }
 
+// UnlessForbidden returns nil for the refusal to describe a group. A cluster may list the groups of other people too,
+// so a list keeps such a group, with the state "".
+func UnlessForbidden(err error) error {
+	if errors.Is(err, kerr.GroupAuthorizationFailed) {
+		return nil
+	}
+	return err
+}
+
 // describeClassic describes a group of the classic protocol.
 func describeClassic(ctx context.Context, of Asker, g *cluster.GroupState) error {
 	q := &kmsg.DescribeGroupsRequest{Version: 5, Groups: []string{g.ID}}

@@ -22,7 +22,7 @@ type GroupState struct {
 	Type string `json:"type,omitempty"`
 	// State is Kafka's, such as Empty, PreparingRebalance, CompletingRebalance and
 	// Stable, or Assigning and Reconciling. It is [DeadGroup] for an unknown group, and ""
-	// while no coordinator can be reached.
+	// while no coordinator can be reached, or in a list if the cluster denies access to the group.
 	State string `json:"state"`
 	// ProtocolType is "consumer" for a classic group of consumers.
 	ProtocolType string `json:"protocol_type,omitempty"`
@@ -83,7 +83,7 @@ func (g GroupState) Owner(topic string, partition int32) string {
 }
 
 // unknownState describes a group or a transaction whose State is "".
-const unknownState = "unknown, because its coordinator is down or does not respond"
+const unknownState = "unknown, because its coordinator is down, does not respond or denies access"
 
 // String describes the group in a few lines.
 func (g GroupState) String() string {

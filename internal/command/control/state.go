@@ -74,7 +74,7 @@ func (e *Executor) FirstGroups(ctx context.Context, limit int, matches func(clus
 	first := []groupResult{}
 	for _, id := range ids {
 		g, err := e.cluster.Group(id)
-		if err := cmp.Or(err, ctx.Err()); err != nil {
+		if err := cmp.Or(engine.UnlessForbidden(err), ctx.Err()); err != nil {
 			return nil, 0, err
 		}
 		if g.State != cluster.DeadGroup && matches(g) {
@@ -101,7 +101,7 @@ func showing[T description](describe func(cluster.Cluster, string) (T, error), l
 		all := []T{}
 		for _, id := range ids {
 			s, err := describe(e.cluster, id)
-			if err != nil {
+			if engine.UnlessForbidden(err) != nil {
 				return "", nil, err
 			}
 			if !s.isDead() {

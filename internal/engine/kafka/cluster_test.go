@@ -9,13 +9,17 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka"
+	"github.com/minikafka/minikafka/internal/base/release"
 	"github.com/minikafka/minikafka/internal/command/control"
 	"github.com/minikafka/minikafka/internal/engine/kafka"
 	"github.com/minikafka/minikafka/internal/testkit/franz"
 	"github.com/minikafka/minikafka/server/cluster"
+	"github.com/minikafka/minikafka/server/faults"
 )
 
 func TestCommandsSayWhatTheyCouldNotAsk(t *testing.T) {
@@ -44,6 +48,68 @@ func TestCommandsSayWhatTheyCouldNotAsk(t *testing.T) {
 	check("cannot list the topics", "topics delete", "orders")
 	check("no broker responds", "topics describe")
 	check("no broker responds", "status")
+}
+
+// Kafka lists all groups for a user who may describe the cluster, even those that the user may not describe.
+func TestListsKeepAForbiddenGroup(t *testing.T) {
+	t.Parallel()
+	c, w := behindProxy(t, release.Latest)
+	e := control.NewExecutor(w.Cluster)
+	if resp := e.Do(control.Request{Verb: "groups reset", Args: []string{"others", "orders"}, Flags: map[string]string{"to": "0"}}); resp.Error != "" {
+		t.Fatal(resp.Error)
+	}
+	c.Fault(faults.Fault{APIs: []string{"DescribeGroups"}, Group: "others", Error: "GROUP_AUTHORIZATION_FAILED", Count: faults.Always})
+	all, err := w.Groups()
+	if err != nil || len(all) != 2 || all[0].Offset("orders", 0) != 1 || all[1].State != "" {
+		t.Errorf("want billing with its offset, and others without a state: %v, %v", all, err)
+	}
+	if resp := e.Do(control.Request{Verb: "groups"}); !strings.Contains(resp.Text, "billing: Empty") || !strings.Contains(resp.Text, "others: unknown") {
+		t.Errorf("want billing, and others as unknown: %s%s", resp.Text, resp.Error)
+	}
+	if _, err := w.Group("others"); !errors.Is(err, kerr.GroupAuthorizationFailed) {
+		t.Errorf("asking for the group alone returns %v, want the refusal", err)
+	}
+}
+
+func TestGroupsWaitsUntilADeadBrokerLeavesTheMetadata(t *testing.T) {
+	t.Parallel()
+	c, w := behindProxy(t, release.Latest)
+	dead := c.Broker(1 - c.Coordinator("billing").ID())
+	dead.Crash()
+	c.Fault(faults.Fault{APIs: []string{"Metadata"}, ClientID: proxyID, Handle: func(q *faults.Request) (kmsg.Response, error) {
+		resp, err := q.Work()
+		if m, is := resp.(*kmsg.MetadataResponse); is { // Once, it still names the broker.
+			m.Brokers = append(m.Brokers, kmsg.MetadataResponseBroker{NodeID: dead.ID()})
+		}
+		return resp, err
+	}})
+	if all, err := w.Groups(); err != nil || len(all) != 1 {
+		t.Errorf("got %v, %v; want the group billing", all, err)
+	}
+}
+
+func TestCommittedOffsetWaitsForTheCoordinator(t *testing.T) {
+	t.Parallel()
+	c := minikafka.Start(t, minikafka.Brokers(2), minikafka.Topic("orders", 1),
+		minikafka.Config("offsets.topic.num.partitions", "2"), minikafka.Config("offsets.topic.replication.factor", "1"))
+	reset := control.Request{Verb: "groups reset", Args: []string{"billing", "orders"}, Flags: map[string]string{"to": "0"}}
+	if resp := control.NewExecutor(c.Unchecked()).Do(reset); resp.Error != "" {
+		t.Fatal(resp.Error)
+	}
+	outside := minikafka.Connect(t, c.Addrs()...)
+	coordinator := c.Coordinator("billing")
+	coordinator.Crash()
+	searches := c.Fault(faults.Fault{APIs: []string{"FindCoordinator"}, Effect: faults.Observe, Count: faults.Always})
+	offset := make(chan int64, 1)
+	go func() {
+		defer close(offset)
+		offset <- outside.CommittedOffset("billing", "orders", 0)
+	}()
+	searches.Wait(2) // The first search has failed.
+	coordinator.Restart()
+	if got := <-offset; got != 0 {
+		t.Errorf("the committed offset is %d, want 0", got)
+	}
 }
 
 // TestSeesTheSame compares what a cluster knows of itself with what is seen from outside.

@@ -17,6 +17,12 @@ import (
 	"github.com/minikafka/minikafka/server/cluster"
 )
 
+// The types of keys in FindCoordinator.
+const (
+	ofGroups       = 0
+	ofTransactions = 1
+)
+
 // coordinated is what coordinators keep: groups or transactions. S is the state of one.
 type coordinated[S any] struct {
 	*Cluster
@@ -29,7 +35,7 @@ type coordinated[S any] struct {
 
 func (c *Cluster) groups() coordinated[cluster.GroupState] {
 	return coordinated[cluster.GroupState]{
-		Cluster: c, name: "group", keyType: 0, topic: "__consumer_offsets", describe: engine.DescribeGroup,
+		Cluster: c, name: "group", keyType: ofGroups, topic: "__consumer_offsets", describe: engine.DescribeGroup,
 		list: func(ctx context.Context, of engine.Asker) ([]string, error) {
 			return engine.ListGroups(ctx, of, kmsg.ListGroupsRequest{})
 		},
@@ -39,7 +45,7 @@ func (c *Cluster) groups() coordinated[cluster.GroupState] {
 // transactions lists only those in some states, if any are given.
 func (c *Cluster) transactions(states ...string) coordinated[cluster.TransactionState] {
 	return coordinated[cluster.TransactionState]{
-		Cluster: c, name: "transactional id", keyType: 1, topic: "__transaction_state",
+		Cluster: c, name: "transactional id", keyType: ofTransactions, topic: "__transaction_state",
 		list: func(ctx context.Context, of engine.Asker) ([]string, error) {
 			return engine.ListTransactions(ctx, of, states...)
 		},
@@ -103,34 +109,49 @@ func (c coordinated[S]) one(ctx context.Context, key string) (state S, err error
 
 // all describes the keys of all running brokers, sorted by key.
 func (c coordinated[S]) all(ctx context.Context) ([]S, error) {
+	var coordinators map[string]int32
+	err := c.Await(ctx, "the brokers to list each "+c.name, func(ctx context.Context) (err error) {
+		coordinators, err = c.keys(ctx) // A broker that has just died fails until it leaves the metadata.
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	states := []S{}
+	for _, key := range slices.Sorted(maps.Keys(coordinators)) {
+		broker := coordinators[key]
+		state, err := c.describe(ctx, c.Asker(broker), broker, key)
+		if err != nil {
+			state, err = c.one(ctx, key)
+		}
+		if c.keyType == ofGroups {
+			err = engine.UnlessForbidden(err)
+		}
+		if err != nil {
+			return nil, err
+		}
+		states = append(states, state)
+	}
+	return states, nil
+}
+
+// keys asks each running broker once for its keys, and returns the coordinator of each.
+func (c coordinated[S]) keys(ctx context.Context) (map[string]int32, error) {
 	brokers, err := c.running(ctx)
 	if err != nil {
 		return nil, err
 	}
-	states := map[string]S{}
+	coordinators := map[string]int32{}
 	for _, broker := range brokers {
-		var keys []string
-		err := c.Retry(ctx, fmt.Sprintf("broker %d to list each %s", broker, c.name), func(ctx context.Context) (err error) {
-			keys, err = c.list(ctx, c.Asker(broker))
-			return err
-		})
+		keys, err := c.list(ctx, c.Asker(broker))
 		if err != nil {
-			return nil, err
+			return nil, fmt.Errorf("broker %d: %w", broker, err)
 		}
 		for _, key := range keys {
-			if states[key], err = c.describe(ctx, c.Asker(broker), broker, key); err != nil {
-				states[key], err = c.one(ctx, key)
-			}
-			if err != nil {
-				return nil, err
-			}
+			coordinators[key] = broker
 		}
 	}
-	sorted := []S{}
-	for _, key := range slices.Sorted(maps.Keys(states)) {
-		sorted = append(sorted, states[key])
-	}
-	return sorted, nil
+	return coordinators, nil
 }
 
 // failing stands for a broker that could not be found.

@@ -331,14 +331,11 @@ func (c *conn) wait(d time.Duration, removed <-chan struct{}, _ bool) error {
 	return nil
 }
 
-// isKnown reports whether a frame begins with the key and the version of a request that the proxy can decode.
+// isKnown reports whether a frame begins with the header of a request that the proxy can decode.
 // No token of PLAIN, SCRAM, OAUTHBEARER or GSSAPI does.
 func isKnown(frame []byte) bool {
-	if len(frame) < 4 {
-		return false
-	}
-	q := kmsg.RequestForKey(int16(binary.BigEndian.Uint16(frame)))
-	return q != nil && binary.BigEndian.Uint16(frame[2:]) <= uint16(q.MaxVersion())
+	h, _, err := wire.ParseHeader(frame)
+	return err == nil && h.Version >= 0 && h.Version <= kmsg.RequestForKey(h.Key).MaxVersion()
 }
 
 func parseHeader(frame []byte) (wire.Header, []byte, error) {

@@ -1,9 +1,11 @@
 package proxy_test
 
 import (
+	"bytes"
 	"encoding/binary"
 	"fmt"
 	"net"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -147,6 +149,62 @@ func TestErrorsOfApiVersionsPass(t *testing.T) {
 			frame, err := client.ReadFrame()
 			if err != nil || int16(binary.BigEndian.Uint16(frame[4:])) != want.Code { // behind the correlation id
 				t.Errorf("faults %v: got %x, %v; want %v", hasFaults, frame, err, want)
+			}
+		}
+	}
+}
+
+// echoUnknown answers as a cluster of one broker. It sends each request that it cannot decode back, behind its correlation id.
+func echoUnknown(conn net.Conn) {
+	defer conn.Close()
+	for {
+		frame, err := wire.ReadFrame(conn, wire.Limits{MaxBytes: 1000})
+		if err != nil {
+			return
+		}
+		h, _, _ := wire.ParseHeader(frame)
+		answer := slices.Concat(binary.BigEndian.AppendUint32(nil, uint32(4+len(frame))), frame[4:8], frame)
+		switch kmsg.Key(h.Key) {
+		case kmsg.ApiVersions:
+			keys := []kmsg.ApiVersionsResponseApiKey{{ApiKey: kmsg.Metadata.Int16(), MaxVersion: 1}}
+			answer, _ = wire.AppendResponse(nil, h.CorrelationID, &kmsg.ApiVersionsResponse{Version: h.Version, ApiKeys: keys})
+		case kmsg.Metadata:
+			own := conn.LocalAddr().(*net.TCPAddr)
+			brokers := []kmsg.MetadataResponseBroker{{Host: own.IP.String(), Port: int32(own.Port)}}
+			answer, _ = wire.AppendResponse(nil, h.CorrelationID, &kmsg.MetadataResponse{Version: h.Version, Brokers: brokers})
+		}
+		_, _ = conn.Write(answer)
+	}
+}
+
+func TestUnknownRequestsPass(t *testing.T) {
+	t.Parallel()
+	broker, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer broker.Close()
+	go func() {
+		for conn, err := broker.Accept(); err == nil; conn, err = broker.Accept() {
+			go echoUnknown(conn)
+		}
+	}()
+	for _, hasFaults := range []bool{false, true} {
+		p, err := proxy.Start(cluster.ProxyConfig{To: []string{broker.Addr().String()}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer p.Close()
+		if hasFaults {
+			observe(t, p)
+		}
+		// The second one is known to kmsg, but minikafka's brokers do not have it.
+		for _, key := range []kmsg.Key{10_000, kmsg.UpdateRaftVoter} {
+			client, _ := dial(t, p)
+			request := append(binary.BigEndian.AppendUint16(nil, uint16(key)), "\x00\x00\x00\x00\x00\x07\xff\xffthe body"...)
+			_ = client.Write(append(binary.BigEndian.AppendUint32(nil, uint32(len(request))), request...))
+			if answer, err := client.ReadFrame(); err != nil || !bytes.HasSuffix(answer, request) {
+				t.Errorf("key %d, faults %v: got %q, %v; want the request back", key, hasFaults, answer, err)
 			}
 		}
 	}

@@ -177,6 +177,9 @@ var ofGroups = []Step{
 	}},
 	{Name: "Groups", Want: "billing Empty 1", act: func(w *World) (any, error) {
 		all, err := w.Groups()
+		if slices.ContainsFunc(all, func(g cluster.GroupState) bool { return g.State == "" }) {
+			return Unknown, err
+		}
 		return lists.Map(all, summary), err
 	}},
 	{Name: "groups", Want: "billing", act: func(w *World) (any, error) { return w.command("groups", nil) }},
