@@ -22,6 +22,7 @@ test('a write that waits stays in view, and is stored once', async t => {
   await ui.press('Close')
   await ui.shoot('waiting')
   await ui.act('resume', '[aria-label="broker 0"]')
+  await ui.see('.watermark', 'high watermark 1')
   assert.equal(await cluster.command('records', 'orders'), 'a book\n')
 })
 
@@ -156,6 +157,7 @@ test('messages name the fields of the page', async t => {
   await ui.press('delay')
   await ui.submit()
   await ui.see('#toast', 'are 200ms late')
+  await cluster.command('heal')
 
   await ui.press('Topics')
   await refuse('Create a topic', { topic: 'new', configs: 'retention.ms' }, /^Configs: write name=value instead of "retention.ms".$/)

@@ -49,6 +49,7 @@ test('a project with 200 topics and groups', async t => {
   await t.test('redeliveries leave the verdict in place', async () => {
     await ui.press('Audit now')
     await inView('aside .note', /\d+ records were delivered again/)
+    await ui.see('.finding.good')
     assert.deepEqual(await page.locator('.finding').allTextContents(), ['Nothing lost, duplicated or reordered.'])
   })
 
