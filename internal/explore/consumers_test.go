@@ -2,6 +2,7 @@ package explore_test
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"strings"
 	"sync"
@@ -75,6 +76,18 @@ func inPartitions(_ *testing.T, c *minikafka.Cluster) {
 	}
 }
 
+// afterAbort writes each order in a transaction. An aborted one of the same producer comes first.
+func afterAbort(t *testing.T, c *minikafka.Cluster) {
+	client := producer(t, c, kgo.TransactionalID("shop"))
+	for i, id := range slices.Concat([]string{"aborted"}, orderIDs) {
+		err := errors.Join(client.BeginTransaction(), client.ProduceSync(t.Context(), kgo.StringRecord(id)).FirstErr(),
+			client.EndTransaction(t.Context(), i > 0))
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
 func byProducer(t *testing.T, c *minikafka.Cluster) {
 	for _, id := range orderIDs {
 		if err := sendTo(t, c, "orders", id); err != nil {
@@ -109,7 +122,7 @@ var (
 )
 
 const (
-	countsTwice = `(?s)the books have 3 orders.*got records again.*make it idempotent.*replay .*redelivery@OffsetFetch`
+	countsTwice = `(?s)the books have 3 orders.*got its first batch again.*got records again.*make it idempotent.*replay .*redelivery@OffsetFetch`
 	survives    = `1 run with an accident: 1 was fine`
 	isSpared    = `no accident is left to try`
 	noRepeat    = `Not tested: the idempotence of the consumer, .* two calls of Produce`
@@ -129,6 +142,24 @@ var consumerSubjects = map[string]subject{
 	"consumer of partitions":          {test: books{input: inPartitions, options: []kgo.Opt{kgo.ConsumeTopics("payments")}}.test, options: redeliveryOnly, want: countsTwice},
 	"consumer without a commit":       {test: books{handle: noCommit}.test, options: redeliveryOnly, want: countsTwice},
 	"input in an ignored topic":       {test: books{input: byProducer}.test, options: ofConsumer(minikafka.ExploreOptions{Ignore: []string{"ord*"}}), want: countsTwice},
+	"input that begins with an aborted batch": {
+		test:    books{input: afterAbort, options: []kgo.Opt{kgo.FetchIsolationLevel(kgo.ReadCommitted())}}.test,
+		options: ofConsumer(minikafka.ExploreOptions{Ignore: []string{"orders"}}, overTCP), want: countsTwice,
+	},
+	"group that counts twice beside transactions": {
+		test: beside(billsInTransactions, books{}.read), options: ofConsumer(minikafka.ExploreOptions{}, overTCP), want: countsTwice, never: "group billing",
+	},
+	"idempotent group beside transactions": {
+		test: beside(billsInTransactions, books{idempotent: true}.read), options: ofConsumer(minikafka.ExploreOptions{}, overTCP),
+		passes: true, want: survives, never: "Not tested",
+	},
+	"reader of the results of transactions": {
+		test: inTurn(billsInTransactions, func(t *testing.T, c *minikafka.Cluster) {
+			readTwo(t.Context(), t, producer(t, c, kgo.ConsumerGroup("check"), kgo.ConsumeTopics("bills")))
+		}),
+		options: ofConsumer(minikafka.ExploreOptions{Also: []string{"leader-moves"}, Runs: 3}, overTCP),
+		passes:  true, want: "not-reached: the consumer gets only its first batch", never: "Not tested",
+	},
 	"second group that counts twice": {options: redeliveryOnly, want: countsTwice, test: func(t *testing.T, c *minikafka.Cluster) {
 		inPartitions(t, c)
 		var first sync.WaitGroup
@@ -159,6 +190,21 @@ var consumerSubjects = map[string]subject{
 					t.Fatal(err)
 				}
 				got += fetches.NumRecords()
+			}
+		},
+	},
+	"consumer that is restarted after its session": {
+		options: redeliveryOnly, passes: true, want: survives, never: "Not tested",
+		test: func(t *testing.T, c *minikafka.Cluster) {
+			inBatches(t, c)
+			for seen := map[string]bool{}; len(seen) < len(orderIDs) && t.Context().Err() == nil; {
+				client := producer(t, c, kgo.ConsumerGroup("books"), kgo.ConsumeTopics("orders"))
+				for err := error(nil); err == nil && len(seen) < len(orderIDs); {
+					fetches := client.PollFetches(t.Context())
+					fetches.EachRecord(func(r *kgo.Record) { seen[string(r.Value)] = true })
+					err = fetches.Err()
+				}
+				client.Close()
 			}
 		},
 	},
@@ -219,20 +265,48 @@ var consumerSubjects = map[string]subject{
 		options: ofConsumer(minikafka.ExploreOptions{Also: []string{"too-few-replicas", "no-leader", "pause", "crash-before-write", "all-brokers-down"}}),
 		passes:  true, want: "too-few-replicas@OffsetFetch", test: feedsAllTheTime,
 	},
+	"input while replicas catch up": {options: redeliveryOnly, passes: true, want: survives, test: func(t *testing.T, c *minikafka.Cluster) {
+		if !strings.Contains(t.Name(), "@") {
+			books{idempotent: true}.test(t, c)
+			return
+		}
+		c.Broker(1).Shutdown()
+		c.Broker(2).Shutdown()
+		beside(inBatches, func(*testing.T, *minikafka.Cluster) {
+			time.Sleep(time.Second)
+			c.Broker(1).Restart()
+			c.Broker(2).Restart()
+		})(t, c)
+		books{idempotent: true}.read(t, c)
+	}},
 	"input while a broker stays down": {
 		options: ofConsumer(minikafka.ExploreOptions{Strict: true, Also: []string{"crash-before-write"}}), passes: true, want: "crash-before-write@OffsetFetch",
 		test: inTurn(feedsAllTheTime, func(t *testing.T, c *minikafka.Cluster) { c.CreateTopic("bills", 1); sendTwo(t, c, "bills") }),
 	},
 }
 
-// feedsAllTheTime writes input before, during and after the accidents at its consumer's requests.
+// beside returns a test that runs two parts at the same time.
+func beside(first, second func(*testing.T, *minikafka.Cluster)) func(*testing.T, *minikafka.Cluster) {
+	return func(t *testing.T, c *minikafka.Cluster) {
+		var other sync.WaitGroup
+		defer other.Wait()
+		other.Go(func() { second(t, c) })
+		first(t, c)
+	}
+}
+
+// feedsAllTheTime writes input to each broker, before, during and after the accidents at its consumer's requests.
 func feedsAllTheTime(t *testing.T, c *minikafka.Cluster) {
+	c.CreateTopic("payments", 3)
+	for id := range int32(3) {
+		c.Broker(id).Disk(minikafka.Disk{SlowWrites: 30 * time.Millisecond}) // so that an accident finds a write under way
+	}
 	var consumer sync.WaitGroup
 	defer consumer.Wait()
 	consumer.Go(func() { books{idempotent: true, handle: noCommit}.read(t, c) })
-	for range 40 {
+	for i := range int32(40) {
+		c.Produce("payments", i%3, minikafka.Values("10 EUR")...)
 		c.Produce("orders", 0, minikafka.Values(orderIDs[0])...)
-		time.Sleep(100 * time.Millisecond)
 	}
 	c.Produce("orders", 0, minikafka.Values(orderIDs[1])...)
 }

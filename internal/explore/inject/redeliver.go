@@ -21,6 +21,7 @@ const rebalanceWithin = 6 * time.Second
 // redelivery withholds all of each input topic but its first batch, so that a test cannot end before that batch has come again.
 type redelivery struct {
 	*Steps
+	isSpared func(group string) bool
 	// first has the firstBatch of each topic.
 	first sync.Map
 	// delivered is set whenever a consumer gets a first batch, and withheld once it would have got more.
@@ -36,8 +37,8 @@ type firstBatch struct {
 // Redeliver is the fault that the groups which read the input handle its first batch, lose their members and their commits,
 // and get that batch again. A refused commit would repeat it too, but ends many a correct consumer, which a test cannot restart.
 // A batch counts as handled when it is committed, or after handledAfter. topics is the number of input topics.
-func (s *Steps) Redeliver(topics int, handledAfter time.Duration) error {
-	r := &redelivery{Steps: s}
+func (s *Steps) Redeliver(topics int, handledAfter time.Duration, isSpared func(group string) bool) error {
+	r := &redelivery{Steps: s, isSpared: isSpared}
 	fault := faults.Fault{APIs: []string{"Fetch", "OffsetCommit"}, Count: faults.Always, Handle: r.handle}
 	trap, err := engine.Of(s.env.Cluster).Faults.Trap(fault, false)
 	if err != nil {
@@ -62,6 +63,7 @@ func (s *Steps) Redeliver(topics int, handledAfter time.Duration) error {
 	s.Resume()
 	r.awaitGroups(members, RejoinWithin)
 	if s.Until(handledAfter+rebalanceWithin, r.delivered.Load) {
+		s.Note("the consumer got its first batch again")
 		s.Until(handledAfter, isHandled) // Otherwise the rest of the input could end the test first.
 	}
 	s.result.Redelivered = r.delivered.Load()
@@ -82,11 +84,11 @@ func (r *redelivery) awaitGroups(atLeast int, within time.Duration) (count int) 
 // readersOf returns the groups that have partitions of a topic. A group in a rebalance does not show its partitions.
 func (r *redelivery) readersOf(topic string) []cluster.GroupState {
 	groups, _ := r.env.Cluster.Groups() // a closed cluster has none
-	return slices.DeleteFunc(groups, func(g cluster.GroupState) bool { return !reads(g, topic) })
+	return slices.DeleteFunc(groups, func(g cluster.GroupState) bool { return !r.reads(g, topic) })
 }
 
-func reads(g cluster.GroupState, topic string) bool {
-	return slices.ContainsFunc(g.Members, func(m cluster.GroupMember) bool { return len(m.Assigned[topic]) > 0 })
+func (r *redelivery) reads(g cluster.GroupState, topic string) bool {
+	return !r.isSpared(g.ID) && slices.ContainsFunc(g.Members, func(m cluster.GroupMember) bool { return len(m.Assigned[topic]) > 0 })
 }
 
 // committedTopics counts the topics whose first batch all readers have committed.
@@ -108,7 +110,7 @@ func (r *redelivery) resetGroups() {
 	for _, g := range groups {
 		q := &kmsg.OffsetCommitRequest{Version: 8, Group: g.ID, Generation: -1}
 		for p, start := range r.Watch().Trace().Starts {
-			if r.env.IsInput(p.Topic) && reads(g, p.Topic) {
+			if r.env.IsInput(p.Topic) && r.reads(g, p.Topic) {
 				engine.Of(r.env.Cluster).Ledger.ResetOffset(g.ID, p.Topic, p.Partition, start)
 				offsets := []kmsg.OffsetCommitRequestTopicPartition{{Partition: p.Partition, Offset: start, LeaderEpoch: -1}}
 				q.Topics = append(q.Topics, kmsg.OffsetCommitRequestTopic{Topic: p.Topic, Partitions: offsets})
@@ -159,8 +161,14 @@ func (r *redelivery) withhold(topic string, p *kmsg.FetchResponseTopicPartition)
 		}
 	}
 	size := 0
+	aborted := slices.Clone(p.AbortedTransactions) // The consumer drops their batches, so those cannot be the first.
 	for b := range fetched.Batches(p.RecordBatches) {
-		if !b.Control() {
+		hasBatch := func(t kmsg.FetchResponseTopicPartitionAbortedTransaction) bool {
+			return t.ProducerID == b.ProducerID && t.FirstOffset <= b.BaseOffset
+		}
+		if b.Control() {
+			aborted = slices.DeleteFunc(aborted, hasBatch)
+		} else if !slices.ContainsFunc(aborted, hasBatch) {
 			this := firstBatch{p.Partition, fetched.NextOffset(&b)}
 			if first, _ := r.first.LoadOrStore(topic, this); first != this {
 				r.withheld.Store(true)

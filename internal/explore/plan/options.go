@@ -23,10 +23,14 @@ type Options struct {
 	Skip []string
 }
 
-// Check refuses unknown accidents.
+// Check refuses unknown accidents, and those that a command cannot have.
 func (o Options) Check() error {
 	for _, name := range o.Also {
-		if _, err := scenario.Named(name); err != nil && name != allAccidents {
+		a, err := scenario.Named(name)
+		if err == nil {
+			err = a.CheckCommand(o.Traits)
+		}
+		if err != nil && name != allAccidents {
 			return err
 		}
 	}

@@ -254,3 +254,18 @@ func TestCommandGetsEachKindEarly(t *testing.T) {
 		}
 	})
 }
+
+func TestCommandCannotAskForRedelivery(t *testing.T) {
+	t.Parallel()
+	s, err := scenario.Parse("redelivery@OffsetFetch#1")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, traits := range []scenario.Traits{{}, ofCommand} {
+		for _, err := range []error{Options{Traits: traits, Also: []string{"all", "redelivery"}}.Check(), s.Check(traits)} {
+			if (err != nil) != traits.Command || (err != nil && !strings.Contains(err.Error(), "only for tests")) {
+				t.Errorf("with %+v: %v", traits, err)
+			}
+		}
+	}
+}

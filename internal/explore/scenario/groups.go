@@ -1,6 +1,7 @@
 package scenario
 
 import (
+	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -190,14 +191,18 @@ func slowMember(s Script) error {
 // Redelivery is the accident that gives the consumer of a test its first records again.
 const Redelivery = "redelivery"
 
-// redelivery begins when the consumer asks for its offsets, because that precedes its first fetch.
+// redelivery begins when the consumer asks for its offsets, because that precedes its first fetch. It spares a group that
+// commits in transactions, which relies on its offsets to write each result once. A group with a new name may be such a one.
 func redelivery(s Script) error {
-	return s.Redeliver(s.Baseline.inputTopics(), s.Baseline.Took+inject.SlowResponse)
+	b := s.Baseline
+	isSpared := func(group string) bool {
+		return b.Requests["TxnOffsetCommit"] > 0 && !slices.Contains(b.AtLeastOnce, group)
+	}
+	return s.Redeliver(b.inputTopics(), b.Took+inject.SlowResponse, isSpared)
 }
 
-// canRedeliver spares a consumer that commits in transactions, because that relies on its offsets to write each result once.
 func canRedeliver(b *Baseline, p Point) bool {
-	return p.Request == "OffsetFetch" && b.Subscribes && b.inputTopics() > 0 && b.Requests["TxnOffsetCommit"] == 0
+	return p.Request == "OffsetFetch" && len(b.AtLeastOnce) > 0 && b.inputTopics() > 0
 }
 
 func untilEvicted(b *Baseline, _ time.Duration) time.Duration { return b.EvictedAfter + time.Second }

@@ -99,6 +99,14 @@ func (s Scenario) Check(t Traits) error {
 	case a.LacksSIGSTOP():
 		return fmt.Errorf("%v needs SIGSTOP, which this system does not have", s)
 	}
+	return a.CheckCommand(t)
+}
+
+// CheckCommand refuses an accident that only a test can have, if the program is a command.
+func (a *Accident) CheckCommand(t Traits) error {
+	if t.Command && a.Planned == ForTests {
+		return fmt.Errorf("%v is only for tests: leave it out, because a command gets records again when explore kills it", a)
+	}
 	return nil
 }
 
