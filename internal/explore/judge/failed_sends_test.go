@@ -227,14 +227,18 @@ func TestFailedCheckAfterARedeliveryIsNotHidden(t *testing.T) {
 		"it has asked for the first run": func(h *History) { h.AskedFirstRun = true },
 		"it panics":                      func(h *History) { h.Stack = []string{"books_test.go:12"} },
 		"it was restarted":               func(h *History) { h.Restarts = 1 },
+		"it hangs":                       func(h *History) { h.End = TimedOut },
+		"it hangs with a dead leader":    func(h *History) { h.End, h.Accident.StaysDown = TimedOut, true },
 	} {
 		h := withSends(map[string]int{"orders": 1})
 		h.ReadBack = []string{"orders"}
-		change(&h)
-		normal := Learn(h)
+		first := h
 		h.Accident = Accident{Name: "no-leader", Request: "OffsetCommit", Happened: true}
-		h.Audit.Findings = []audit.Finding{{Kind: audit.Redelivered, Topic: "orders", Group: "books", Count: 1}}
 		h.End = Failed
+		change(&h)
+		first.ReadBack, first.AskedFirstRun = h.ReadBack, h.AskedFirstRun
+		normal := Learn(first)
+		h.Audit.Findings = []audit.Finding{{Kind: audit.Redelivered, Topic: "orders", Group: "books", Count: 1}}
 		h.Objection = "the test failed"
 		rules := strictRules()
 		rules.Test = true
