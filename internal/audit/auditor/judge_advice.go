@@ -78,9 +78,10 @@ func (s Settings) againstUnclean(producer *audit.Producer, powerCut bool) advice
 	return advice.Join(s.cleanElections(), s.replicated(producer).If(!waitsForAll(producer)), s.againstPowerCuts(producer).If(powerCut && !s.Synced))
 }
 
+// cleanElections does not assume a forced election. The last known leader is elected without one, and may never have served.
 func (s Settings) cleanElections() advice.Remedy {
 	if s.Clean {
-		return advice.Do("Wait for an in-sync replica instead of forcing an election.")
+		return advice.Do("If you force elections, wait for an in-sync replica instead.")
 	}
 	return advice.Do("Set unclean.leader.election.enable=false.")
 }

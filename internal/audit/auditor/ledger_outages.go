@@ -37,7 +37,8 @@ func (l *Ledger) outageBehind(a *attempt) outage {
 		}
 		return latest
 	}
-	if !latest.endsProcess() && a.Slow && a.respondedAt.Sub(latest.until) < time.Second {
+	mayHaveTimedOut := a.Slow && !asksForNoAcks(a.producer)
+	if !latest.endsProcess() && mayHaveTimedOut && a.respondedAt.Sub(latest.until) < time.Second {
 		return latest
 	}
 	return outage{}

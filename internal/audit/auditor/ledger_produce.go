@@ -238,7 +238,7 @@ func (l *Ledger) recordFailure(a *attempt) {
 		a.failureText = "the client is too old: Kafka 4 has dropped its version of the Produce request"
 	case a.producer.Acks == 0 && (a.noTopic || a.staleTopicID):
 		a.failureText = "the topic or partition did not exist"
-	case a.errorCode == kerr.NotEnoughReplicas.Code && p.isr.Text != "" && p.isr.Broker == a.conn.broker:
+	case a.errorCode == kerr.NotEnoughReplicas.Code && !a.injected && p.isr.Text != "" && p.isr.Broker == a.conn.broker:
 		a.failureText = fmt.Sprintf("the request was refused with %s (%s)", errorName(a.errorCode), p.isr.Text)
 		a.events = append(a.events, p.isr)
 	case a.errorCode != basis.NoResponse:

@@ -99,6 +99,7 @@ func TestCausesOfFailedRequests(t *testing.T) {
 		{"the ISR needs all replicas", "configure min-isr=3, send a error=NOT_ENOUGH_REPLICAS", "abandoned a", "more replicas than its min.insync.replicas!()"},
 		{"the replicas are unknown", "send a error=NOT_ENOUGH_REPLICAS", "abandoned a", "!more replicas"},
 		{"a fault pretends that the ISR is too small", "configure min-isr=3, send a error=NOT_ENOUGH_REPLICAS response=forged", "abandoned a", "!more replicas"},
+		{"the ISR is not why a fault refuses", "configure, shrink-isr, send a error=NOT_ENOUGH_REPLICAS response=forged", "abandoned a", "!a small ISR"},
 		{"another error has nothing to do with the ISR", "shrink-isr, send a error=NOT_LEADER_OR_FOLLOWER", "abandoned a", "!ISR"},
 		{"another error has nothing to do with the replicas", "configure min-isr=3, send a error=NOT_LEADER_OR_FOLLOWER", "abandoned a", "!more replicas"},
 		{

@@ -126,7 +126,7 @@ func TestWrongMarkers(t *testing.T) {
 			"send a txn=7, abort, send c txn=7 seq=1, send b txn=7, commit",
 			"lost b", "a defect in the client",
 		},
-		{"the remedy fits the topic", "configure clean=yes, send a txn=7, commit, elect keep=1 unclean=yes, abort", "lost a", "instead of forcing an election"},
+		{"the remedy fits the topic", "configure clean=yes, send a txn=7, commit, elect keep=1 unclean=yes, abort", "lost a", "If you force elections"},
 		{
 			"a later election loses the record too",
 			"send a txn=7, commit, elect keep=1 unclean=yes, abort, report, elect keep=0 unclean=yes",

@@ -41,7 +41,7 @@ func TestFullTemporaryDisk(t *testing.T) {
 			raw, err := child.CombinedOutput()
 			out := strings.Join(strings.Fields(string(raw)), " ")
 			namesDirectory := strings.Contains(out, "the disk under the temporary files has failed") && strings.Contains(out, "its file in "+dir)
-			blamesOthers := strings.Contains(out, "forcing an election") || strings.Contains(out, "please report")
+			blamesOthers := strings.Contains(out, "force elections") || strings.Contains(out, "please report")
 			if err == nil || !namesDirectory || blamesOthers || !strings.Contains(out, "the audit is right") {
 				t.Errorf("the test has ended with %v, and printed:\n%s", err, raw)
 			}

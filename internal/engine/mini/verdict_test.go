@@ -219,7 +219,7 @@ func TestRemedies(t *testing.T) {
 			}
 			return c
 		}},
-		"Wait for an in-sync replica instead of forcing an election.": {"lost a", func(t *testing.T, safe bool) audited {
+		"If you force elections, wait for an in-sync replica instead.": {"lost a", func(t *testing.T, safe bool) audited {
 			c := newAudited(t, 2, minikafka.Replicas(0, 0, 1))
 			c.Broker(1).Crash()
 			c.Produce("orders", 0, minikafka.Values("a")...)

@@ -43,6 +43,12 @@ func TestKnownHistories(t *testing.T) {
 		"the power fails after the client has given up": {Replicas: 3, MinISR: 1, steps: []step{
 			stop{0, hung}, sending(0, acksAll), failover, stop{0, lostPower},
 		}},
+		"the last known leader never had the record": {Replicas: 2, MinISR: 1, steps: []step{
+			stop{1, hung}, sending(0, 1), stop{0, lostPower}, stop{1, lostPower}, bringBack{1},
+		}},
+		"a pause is over before a request without acks": {Replicas: 3, MinISR: 1, steps: []step{
+			stop{2, hung}, bringBack{2}, send{Value: "order", Broker: 2, Age: time.Second},
+		}},
 		"a request without acks goes to a follower": {Replicas: 3, MinISR: 1, steps: []step{stop{2, crashed}, sending(1, 0)}},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -31,6 +31,13 @@ func readFix(remedy string) fix {
 	}
 }
 
+// assumesForcing reports whether a remedy names a forced election without a condition.
+func assumesForcing(remedy string) bool {
+	return slices.ContainsFunc(strings.Split(remedy, "\n"), func(line string) bool {
+		return namesForcing.MatchString(line) && !strings.HasPrefix(line, "If ")
+	})
+}
+
 // apply returns the steps that a history has played, with the fix. It ends with a repair, so that the leader shows what is left.
 func (f fix) apply(h *history) script {
 	s := h.script
@@ -86,6 +93,9 @@ func (h *history) uselessFixes(t *testing.T) (mistakes []mistake) {
 		text := fmt.Sprintf("%v; why: %s; fix: %q", valuesOf(f), f.Cause, f.Remedy)
 		if !h.beginsWithCause(f) {
 			mistakes = append(mistakes, mistake{i, "a fix begins with a forced election or a single replica", text})
+		}
+		if assumesForcing(f.Remedy) && len(h.forced) == 0 {
+			mistakes = append(mistakes, mistake{i, "a fix assumes a forced election only if there was one", text})
 		}
 		if !h.IsRepaired {
 			continue
