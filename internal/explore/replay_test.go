@@ -41,7 +41,6 @@ func TestRerunOfASubtestFails(t *testing.T) {
 		{"careless", anchored("TestSubject/crash-before-replication@orders/0_3/again"), "1 run lost records"},
 		{"careless", quoted("TestSubject/crash-before-replication@orders/0_2"), "1 run lost records"},
 		{"careless", anchored("TestSubject/crash-before-replication@orders/0_4"), "no accident took place"},
-		{"careless", anchored("TestSubject/crash-before-replication@orders/0#3"), "no accident took place"}, // as the summary spells it
 		{retrying, anchored("TestSubject/no-leader@orders/0_3/short-outage"), "1 run duplicated records"},
 		{retrying, anchored("TestSubject/no-leader@orders/0_3/alone/short-outage"), "1 run duplicated records"},
 		{retrying, anchored("TestSubject/no-leader@orders/0_3/short-outage-2"), "1 run duplicated records"},
@@ -51,6 +50,32 @@ func TestRerunOfASubtestFails(t *testing.T) {
 			t.Parallel()
 			if out, passed := goTest(t, c.subject, c.pattern); passed || !strings.Contains(out, c.want) {
 				t.Errorf("passed: %v; want %q in:\n%s", passed, c.want, out)
+			}
+		})
+	}
+}
+
+func TestPatternThatChoosesNoRun(t *testing.T) {
+	t.Parallel()
+	for pattern, passes := range map[string]bool{
+		"TestSubject$/pause@orders/0#2":        false, // as the summary spells it
+		"Subject$/pause@orders/0#2":            false,
+		"TestSubject$/without-faults#01":       false,
+		"TestSubject$/puase":                   false,
+		"TestSubject$/power-cut":               false, // The plan does not have it.
+		"TestNone|TestSubject$/pause@ordres":   false,
+		"TestSubject$/without-faults":          true,
+		"TestSubject$/a_subtest_of_the_user":   true,
+		"Subject$/pause@topic-of-a-neighbor/0": true,
+	} {
+		t.Run(pattern, func(t *testing.T) {
+			t.Parallel()
+			want := "-run chooses no run of this test"
+			if passes {
+				want = "No accident was tried, because go test has chosen none of the runs."
+			}
+			if out, passed := goTest(t, "careless", pattern, "-test.v=false"); passed != passes || !strings.Contains(out, want) {
+				t.Errorf("passed: %v; want %q in:\n%s", passed, want, out)
 			}
 		})
 	}
