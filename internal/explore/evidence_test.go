@@ -128,6 +128,14 @@ var evidenceSubjects = map[string]subject{
 	"unsafe request that is accepted": {
 		test: createsOrders(1), options: onlyWith("write-refused", minikafka.ExploreOptions{FailOn: noGaps.FailOn, Accept: []string{"unsafe"}}), passes: true,
 	},
+	"unsafe request before a safe one": {options: refusals, want: "would have replication factor 1", test: func(t *testing.T, c *minikafka.Cluster) {
+		_, _ = kadm.NewClient(producer(t, c)).CreateTopic(t.Context(), 1, 1, nil, "orders")
+		createsOrders(3)(t, c)
+	}},
+	"request that only validates": {options: refusals, passes: true, test: func(t *testing.T, c *minikafka.Cluster) {
+		_, _ = kadm.NewClient(producer(t, c)).ValidateCreateTopics(t.Context(), 1, 1, nil, "orders")
+		twoOrders(t, c)
+	}},
 	"request for the default replicas": {test: createsOrders(-1), options: onlyWith("write-refused", noGaps), passes: true},
 	"event times": {options: strictly(minikafka.ExploreOptions{Accept: []string{"duplicated"}}), passes: true, test: func(t *testing.T, c *minikafka.Cluster) {
 		client := producer(t, c, kgo.DisableIdempotentWrite())

@@ -40,10 +40,10 @@ func (r *Run) noteTopics(q *faults.Request) {
 			r.topics.set(r.topics.atFirstRecord, p.Topic, settingsOf(r.Cluster, p.Topic))
 		}
 	}
-	if create, is := q.Body.(*kmsg.CreateTopicsRequest); is && r.Faultless() {
+	if create, is := q.Body.(*kmsg.CreateTopicsRequest); is && r.Faultless() && !create.ValidateOnly {
 		for _, t := range create.Topics {
-			if slices.Contains(r.Cluster.Topics(), t.Topic) {
-				r.topics.set(r.topics.requested, t.Topic, requestedSettings(t))
+			if s := requestedSettings(t); s.Unsafe() != "" && slices.Contains(r.Cluster.Topics(), t.Topic) {
+				r.topics.set(r.topics.requested, t.Topic, s)
 			}
 		}
 	}

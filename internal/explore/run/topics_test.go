@@ -71,7 +71,7 @@ func TestNotesOfTopics(t *testing.T) {
 	} {
 		r, send := newRun(t, c.spec, "orders", "bills")
 		send(&kmsg.OffsetCommitRequest{Version: 8, Group: "billing"})
-		send(&kmsg.CreateTopicsRequest{Version: 5, ValidateOnly: true, Topics: []kmsg.CreateTopicsRequestTopic{
+		send(&kmsg.CreateTopicsRequest{Version: 5, Topics: []kmsg.CreateTopicsRequestTopic{
 			{Topic: "bills", ReplicationFactor: 2}, {Topic: "new", ReplicationFactor: 2},
 		}})
 		send(produceTo("orders"))
