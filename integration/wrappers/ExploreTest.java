@@ -124,4 +124,26 @@ class ExploreTest {
             assertFalse(message.contains("another Minikafka"), message);
         }
     }
+
+    @Test
+    void helperThatCallsSentAgainAfterFirstRunFails() {
+        try (var runs = runsOf(kafka -> {
+            place(kafka, "order-001");
+            if (kafka.firstRun()) {
+                place(kafka, "order-002");
+            }
+        }, "--topic=orders:1", "--strict", "--accept=unsafe", "--outage=200ms",
+                "--skip=crash-before-write,crash-before-answer,no-leader,too-few-replicas,pause,unclean-election,write-refused")) {
+            String message = assertThrows(IllegalStateException.class, runs::toArray).getMessage();
+            assertTrue(message.contains("only the first run calls sent for orders"), message);
+        }
+    }
+
+    static void place(Minikafka kafka, String id) throws Exception {
+        Map<String, Object> config = Map.of("bootstrap.servers", kafka.bootstrapServers());
+        try (var producer = new KafkaProducer<>(config, new StringSerializer(), new StringSerializer())) {
+            producer.send(new ProducerRecord<>("orders", id)).get();
+            kafka.sent("orders", id, null);
+        }
+    }
 }

@@ -83,6 +83,22 @@ test('a reader that starts before the sends runs only in the first run', async (
   assert.deepEqual(read, ['order-001', 'order-002'])
 })
 
+test('a helper that calls sent again after firstRun fails, unless it was started before', async () => {
+  const late = { batches: [['order-003']] }
+  await assert.rejects(strictly(async (kafka) => {
+    await place(kafka)
+    if (kafka.firstRun) await place(kafka, late)
+  }, '--topic=orders:1'), /only the first run calls sent for orders/)
+
+  assert.match(await strictly(async (kafka) => {
+    let lastsLonger
+    const background = new Promise((resolve) => { lastsLonger = resolve }).then((does) => does && place(kafka, late))
+    await place(kafka)
+    lastsLonger(kafka.firstRun)
+    await background
+  }, '--topic=orders:1'), /Not tested: the last sends to orders/)
+})
+
 test('firstRun is true outside explore', withCluster((kafka) => assert.equal(kafka.firstRun, true)))
 
 test('the command knows whether the test has asked for firstRun', async () => {

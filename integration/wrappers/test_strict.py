@@ -125,6 +125,21 @@ def test_command_knows_whether_the_test_has_asked_for_first_run() -> None:
         strictly(only_looks, "--topic=orders:1")
 
 
+def test_helper_that_calls_sent_again_after_first_run_fails() -> None:
+    def send(kafka: minikafka.Cluster, order_id: str) -> None:
+        producer = Producer({"bootstrap.servers": kafka.bootstrap_servers, "enable.idempotence": True})
+        producer.produce("orders", order_id, on_delivery=lambda error, _: kafka.sent("orders", order_id, error))
+        producer.flush()
+
+    def sends_late(kafka: minikafka.Cluster) -> None:
+        send(kafka, "order-001")
+        if kafka.first_run:
+            send(kafka, "order-002")
+
+    with pytest.raises(RuntimeError, match="only the first run calls sent for orders"):
+        strictly(sends_late, "--topic=orders:1")
+
+
 def test_advice_keeps_its_lines() -> None:
     with pytest.raises(RuntimeError, match="never connected to its cluster\n  fix "):
         strictly(lambda kafka: None)

@@ -11,7 +11,7 @@ const longestError = 300
 /** A finding shows 200 characters, which must include the cause. */
 const longestWrapper = 80
 
-/** @typedef {{ id: string, failed: boolean, error: string, site: string, time_us: number }} Call */
+/** @typedef {{ id: string, failed: boolean, error: string, site: string, time_us: number, after_first_run?: boolean }} Call */
 /** @typedef {{ test: string, topic: string, calls: Call[] }} List */
 
 /** @type {Map<string, List[]>} by cluster */

@@ -220,7 +220,7 @@ public final class Explore {
             }
         }
         String answer = cause == null ? "passed" : cause == late ? "hung" : cause instanceof TestAbortedException ? "skipped" : "failed";
-        answers.println(server.askedFirstRun ? answer + " asked_first_run" : answer);
+        answers.println(server.firstRunAsker != null ? answer + " asked_first_run" : answer);
         return cause;
     }
 

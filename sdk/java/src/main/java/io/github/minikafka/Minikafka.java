@@ -90,7 +90,7 @@ public class Minikafka implements AutoCloseable {
 
     /** True in the first run of explore, which has no accident, and outside explore. Read records back only then. */
     public boolean firstRun() {
-        server.askedFirstRun = true;
+        server.firstRunAsker = Thread.currentThread();
         return !server.started.get("repeated").isTrue();
     }
 

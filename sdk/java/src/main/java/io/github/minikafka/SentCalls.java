@@ -36,6 +36,7 @@ final class SentCalls {
         String call = "{\"id\":" + quote(id) + ",\"failed\":" + (error != null) + ",\"caller\":" + Thread.currentThread().getId()
                 + (error == null ? "" : ",\"error\":" + quote(String.format("%.300s", describe(error))))
                 + ",\"site\":" + quote(Server.site())
+                + ",\"after_first_run\":" + (server.firstRunAsker == Thread.currentThread())
                 + ",\"time_us\":" + nowUs + "}";
         server.unchecked.add(testFlag); // If the cluster has died, a producer's callback swallows the next error.
         add(List.of(testFlag, topic), call);

@@ -40,7 +40,7 @@ final class Server {
     final StoppedBrokers stoppedBrokers = new StoppedBrokers(this);
     /** The flags of the tests that have called sent or expect since the latest check. */
     final Set<String> unchecked = ConcurrentHashMap.newKeySet();
-    volatile boolean askedFirstRun;
+    volatile Thread firstRunAsker;
     private final Process process;
     private volatile boolean closed;
 
