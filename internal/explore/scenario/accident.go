@@ -65,13 +65,13 @@ type Accident struct {
 // Policy is how a strict test treats an accident. The zero value treats it as any other exploration does.
 type Policy struct {
 	accident.Variant
-	// FullOutage lets the accident last at least as long as it does by hand, if the test has the time.
+	// FullOutage lets the accident last at least as long as it does by hand.
 	FullOutage bool
 	// ExactOutage lets it last as long as the user asks, in spite of [Accident.Outage]. The default of a strict test is long
 	// already, so a short outage is meant.
 	ExactOutage bool
 	// Combines are the accidents whose faults this one has too. Unless --also names it, its runs are extras, which package plan
-	// explains. Then only a strict test has it, even with --also all, and it is left out if one of these is skipped.
+	// explains. A strict test always has it, and it is left out if one of these is skipped.
 	Combines []accident.Kind
 }
 
