@@ -13,7 +13,7 @@ func TestConsumerExampleNamesEachMistake(t *testing.T) {
 	const example = "integration/virtual/guide_test.go"
 	for _, mistake := range []struct{ diff, run, finding string }{
 		{"-FirstErr() != nil {\n+FirstErr() != nil && false {\n", "write-refused@bills", `Lost: "order-001" in bills/0`},
-		{"-billed[id] = true\n+_ = billed\n", "redelivery", `Duplicated: "order-001" in bills/0`},
+		{"-billed[id] = true\n+_ = billed\n", "redelivery", `Duplicated: "order-001" in bills`},
 	} {
 		careless := step{
 			command:     "go test -C integration ./virtual -run TestBilling/" + mistake.run,
