@@ -5,6 +5,7 @@ import (
 	"net"
 	"slices"
 	"strconv"
+	"strings"
 	"testing"
 	"time"
 
@@ -12,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka"
+	"github.com/minikafka/minikafka/internal/testkit/faketest"
 	"github.com/minikafka/minikafka/server/faults"
 )
 
@@ -82,6 +84,51 @@ func TestFaultsBehindProxy(t *testing.T) {
 	f = p.Fault(faults.Fault{APIs: []string{"Fetch"}, Topic: "orders", Error: "NOT_LEADER_OR_FOLLOWER"})
 	if fetched := proxied(t, p, consume...).PollFetches(t.Context()); fetched.Err() != nil || fetched.NumRecords() != 2 || f.Hits() != 1 {
 		t.Errorf("%d records after %d errors, %v", fetched.NumRecords(), f.Hits(), fetched.Err())
+	}
+}
+
+func TestAPanicBehindProxyFailsOnlyItsTest(t *testing.T) {
+	t.Parallel()
+	c := minikafka.Start(t, minikafka.Topic("orders", 1))
+	fake := &faketest.T{}
+	p := minikafka.Connect(fake, c.Addrs()...)
+	p.Fault(faults.Fault{APIs: []string{"Produce"}, Handle: func(*faults.Request) (kmsg.Response, error) { panic("a mistake") }})
+	check(t, proxied(t, p).ProduceSync(t.Context(), kgo.StringRecord("a book")).FirstErr())
+	if fake.End(); !strings.Contains(fake.Failure, "has panicked: a mistake") {
+		t.Errorf("the test has failed with %q", fake.Failure)
+	}
+}
+
+// The request that the fault matches is on its way when the test ends.
+func TestAFaultBehindProxyMeetsARequestWithoutAcks(t *testing.T) {
+	t.Parallel()
+	c := minikafka.Start(t, minikafka.Topic("orders", 1))
+	for range 10 {
+		t.Run("slow broker", func(t *testing.T) {
+			p := minikafka.Connect(t, c.Addrs()...)
+			f := p.Fault(faults.Fault{APIs: []string{"Produce"}, DelayRequest: faults.UntilRemoved})
+			defer f.Remove()
+			producer := proxied(t, p, kgo.DisableIdempotentWrite(), kgo.RequiredAcks(kgo.NoAck()))
+			check(t, producer.ProduceSync(t.Context(), kgo.StringRecord("a book")).FirstErr())
+		})
+	}
+}
+
+// A test must also pass the second time, although its container has kept the record of the first.
+func TestRecordsFromBeforeTheProxyAreInput(t *testing.T) {
+	t.Parallel()
+	c := minikafka.Start(t, minikafka.Topic("orders", 1))
+	for _, copies := range []int{1, 1, 2} {
+		fake := &faketest.T{}
+		p := minikafka.Connect(fake, c.Addrs()...)
+		p.ExpectCount("orders", 1)
+		for range copies {
+			check(t, proxied(t, p).ProduceSync(t.Context(), kgo.StringRecord("order-001")).FirstErr())
+		}
+		p.Sent("orders", "order-001", nil)
+		if fake.End(); (fake.Failure != "") != (copies > 1) {
+			t.Errorf("with %d copies, the test has failed with %q", copies, fake.Failure)
+		}
 	}
 }
 

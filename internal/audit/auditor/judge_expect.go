@@ -234,6 +234,9 @@ func (t *tally) see(a *resolvedAttempt) {
 	if r := a.partition.rangeAt(a.first); producer == nil && r != nil && IsInput(r.producer) {
 		producer = r.producer
 	}
+	if producer == nil && t.predatesProxy(a.partition, &a.batch) {
+		producer = &audit.Producer{Acks: -1, ID: -1} // see [audit.Producer.Inherited]
+	}
 	if IsInput(producer) {
 		t.input = producer
 	}

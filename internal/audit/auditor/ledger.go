@@ -52,7 +52,7 @@ type Ledger struct {
 	nodes        map[int32]outage       // the latest of each broker
 	outages      []outage               // of all brokers, the latest last
 	// inherited are the log ends with which partitions began, also those of internal topics. They are above 0 if
-	// an earlier cluster has written to the data directory.
+	// an earlier cluster has written to the data directory, or if a proxy has found records.
 	inherited map[log.PartitionID]int64
 
 	producers    map[audit.Producer]*audit.Producer
@@ -220,6 +220,8 @@ type Leadership struct {
 	// Internal is set for topics of coordinators.
 	Internal bool
 	Log      History
+	// SeenEnd is where the log ended when a proxy learnt of the leader, or 0.
+	SeenEnd int64
 	// Doubtful are the offsets from one to another, the latter excluded, whose acknowledgements may
 	// have been of a later epoch than the ledger was told. They count as present.
 	Doubtful [2]int64
@@ -267,7 +269,7 @@ func (l *Ledger) newLeader(s Leadership) {
 		l.interference.Add(interference.UncleanElection, interference.Partition(s.ID))
 	}
 	if _, known := l.inherited[s.ID]; !known {
-		l.inherited[s.ID] = s.Log.End
+		l.inherited[s.ID] = max(s.Log.End, s.SeenEnd)
 	}
 	if s.Internal { // A new coordinator may lack offsets or transactions of any topic.
 		l.touchAll()

@@ -15,7 +15,7 @@ func waitsForAll(p *audit.Producer) bool { return p != nil && p.Acks == -1 }
 func seeds(p *audit.Producer) bool { return p.Address == "minikafka" }
 
 // IsInput reports whether a producer, which may be nil, stands for what the test has provided: the cluster's own Produce,
-// or the records of a data directory from before the start.
+// or the records from before the start of a cluster or a proxy.
 func IsInput(p *audit.Producer) bool { return p != nil && (seeds(p) || p.Inherited()) }
 
 // sourceOf returns the key under which a report counts the records of a producer in a topic.

@@ -182,9 +182,17 @@ func (e *evidence) sortedPartitions() []*partitionEvidence {
 	return lists.Map(slices.Sorted(maps.Keys(e.partitions)), func(number int32) *partitionEvidence { return e.partitions[number] })
 }
 
-func (p *partitionEvidence) isSeeded(b *log.Batch) bool {
-	r := p.rangeAt(b.BaseOffset)
-	return r != nil && seeds(r.producer)
+func (e *evidence) isSeeded(p *partitionEvidence, b *log.Batch) bool {
+	if r := p.rangeAt(b.BaseOffset); r != nil {
+		return seeds(r.producer)
+	}
+	return e.predatesProxy(p, b)
+}
+
+// predatesProxy reports whether a batch was in the log when the proxy began. The offset alone does not show that, because
+// the proxy may first look at a log after a client has written to it.
+func (e *evidence) predatesProxy(p *partitionEvidence, b *log.Batch) bool {
+	return e.outside && b.BaseOffset < p.inherited && b.MaxTimestamp <= e.ledger.from.UnixMilli()
 }
 
 // allRecords is the time from which a log is read. Records may have the timestamp -1, and to Kafka, -2 means the log start.
@@ -202,7 +210,7 @@ func (c *sentCheck) read(e *evidence, p *partitionEvidence) (whole bool) {
 		if b.Transactional() && b.BaseOffset >= stable && p.rangeAt(b.BaseOffset) == nil {
 			return
 		}
-		seeded := p.isSeeded(b)
+		seeded := e.isSeeded(p, b)
 		c.Count(p.id, knownEpoch(b.LeaderEpoch, e.outside), records, seeded)
 		if !seeded {
 			c.clientsWrite = true

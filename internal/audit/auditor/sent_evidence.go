@@ -32,7 +32,7 @@ func eachOfClients(topics []*evidence, start expectationStart, ids *sent.Tally, 
 	for _, e := range topics {
 		for _, p := range e.sortedPartitions() {
 			e.scanSince(start, p, func(b *log.Batch, records []log.Record) {
-				if p.isSeeded(b) {
+				if e.isSeeded(p, b) {
 					return
 				}
 				for i := range records {

@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"net"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/minikafka/minikafka/internal/audit/auditor"
@@ -43,7 +44,9 @@ type Cluster struct {
 	closing sync.Once
 	closed  chan struct{}
 	audited *audit.Report // the last one; read after closed
-	err     error         // of Close; read after closed
+	// latest saves Close an audit after the verdict. Each one waits long for brokers that are gone.
+	latest atomic.Pointer[audit.Report]
+	err    error // of Close; read after closed
 }
 
 // Config configures a [Cluster] behind a proxy.
@@ -106,7 +109,10 @@ func (c *Cluster) Close() error {
 	c.closing.Do(func() {
 		if c.Proxy != nil { // nil if the start has failed
 			c.Stage().Close()
-			c.audited = c.audit()
+			c.audited = c.latest.Load()
+			if isJudged := c.Stage().OwnerIsTest && !c.Stage().AwaitsVerdict(); !isJudged || c.audited == nil {
+				c.audited = c.audit()
+			}
 			defer c.Proxy.Close()
 		}
 		if c.processes != nil {
@@ -129,7 +135,9 @@ func (c *Cluster) Audit() *audit.Report { return c.Stage().Audit() }
 func (c *Cluster) audit(expected ...auditor.Expectation) *audit.Report {
 	ctx, cancel := c.deadline()
 	defer cancel()
-	return c.AuditExpecting(ctx, expected...)
+	r := c.AuditExpecting(ctx, expected...)
+	c.latest.Store(r)
+	return r
 }
 
 // Fault implements [cluster.Cluster].

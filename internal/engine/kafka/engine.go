@@ -52,9 +52,6 @@ func (c *Cluster) AuditLogs(expected ...auditor.Expectation) *audit.Report {
 	return c.audit(expected...)
 }
 
-// FinishProducing implements [engine.Engine].
-func (*Cluster) FinishProducing() {}
-
 // Stall implements [engine.Engine].
 func (c *Cluster) Stall(topic string, partition int32) (release func(), err error) {
 	return c.HoldReplication(topic, partition)

@@ -22,6 +22,7 @@ func (p *Proxy) AuditExpecting(ctx context.Context, expected ...auditor.Expectat
 	if l == nil {
 		return (*auditor.Ledger)(nil).Report(nil)
 	}
+	p.FinishProducing()
 	ctx, cancel := context.WithTimeout(ctx, p.stage.Patience)
 	defer cancel()
 	for _, x := range expected {

@@ -12,7 +12,9 @@ import (
 	"log/slog"
 	"math"
 	"net"
+	"runtime/debug"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -43,6 +45,7 @@ type conn struct {
 
 	up     *upstream
 	broken chan struct{} // closed when up has ended
+	isHeld atomic.Bool   // set if a fault may hold up the request in progress
 	busy   chan struct{} // full while a request is in progress, which may use the following
 	// session is the client's authentication with the proxy.
 	session  *security.Session
@@ -128,6 +131,7 @@ func (c *conn) read() error {
 		c.busy <- struct{}{}
 		c.arrived = arrived
 		c.answered = nil
+		c.isHeld.Store(false)
 		switch {
 		case c.ctx.Err() != nil:
 			c.observeDropped(frame)
@@ -182,8 +186,14 @@ func level(err error) slog.Level {
 const maxFrame = 100 << 20
 
 // answer returns the frame of the answer to a request that a fault may apply to, or that belongs to
-// the client's authentication.
-func (c *conn) answer(frame []byte, finished <-chan struct{}) ([]byte, error) {
+// the client's authentication. As in a broker, a panic in a fault's function ends only the connection.
+func (c *conn) answer(frame []byte, finished <-chan struct{}) (_ []byte, err error) {
+	defer func() {
+		if cause := recover(); cause != nil {
+			c.proxy.config.Logger.Error("a request failed", "panic", cause, slog.String("stack", string(debug.Stack())))
+			err = fmt.Errorf("proxy: panic: %v", cause)
+		}
+	}()
 	if c.session.Raw() {
 		return c.answerToken(frame)
 	}
@@ -213,6 +223,7 @@ func (c *conn) answer(frame []byte, finished <-chan struct{}) ([]byte, error) {
 		Wait:     c.wait,
 		HungUp:   c.socket.HungUp,
 		Held:     func(held time.Duration, closed bool) { c.observeHeld(x, held, closed) },
+		Holding:  c.hold,
 		Finished: finished,
 		Fetched:  func(q *kmsg.FetchRequest) []kmsg.FetchRequestTopic { return q.Topics },
 		Untold:   func(int32, []kmsg.FetchResponseTopic) {}, // there are no sessions
@@ -313,6 +324,28 @@ func (c *conn) passBack(h wire.Header, x *auditor.Exchange, arrived time.Time, a
 		return nil, err
 	}
 	return wire.AppendResponse(nil, h.CorrelationID, x.Response)
+}
+
+func (c *conn) hold() {
+	c.isHeld.Store(true)
+	c.socket.Progress.Signal()
+}
+
+// awaitPassed waits until the broker has got the first bytes of the client, unless a fault holds them up.
+func (c *conn) awaitPassed(ctx context.Context, bytes int64) {
+	for {
+		progress := c.socket.Progress.Next()
+		if c.socket.Consumed() >= bytes || c.isHeld.Load() {
+			return
+		}
+		select {
+		case <-progress:
+		case <-c.ctx.Done():
+			return
+		case <-ctx.Done():
+			return
+		}
+	}
 }
 
 func (c *conn) wait(d time.Duration, removed <-chan struct{}, _ bool) error {

@@ -303,7 +303,7 @@ func (l *leaders) lead(id log.PartitionID, epoch int32, h auditor.History, end i
 	if epoch <= f.epoch {
 		return
 	}
-	s := auditor.Leadership{Topic: f.topic, ID: id, Broker: f.reigns[epoch].leader, Epoch: epoch, Log: h}
+	s := auditor.Leadership{Topic: f.topic, ID: id, Broker: f.reigns[epoch].leader, Epoch: epoch, Log: h, SeenEnd: end}
 	doubtful := false
 	before := f.reigns[f.epoch]
 	for e := f.epoch + 1; e <= epoch; e++ {

@@ -11,6 +11,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"net"
 	"slices"
 	"strconv"
@@ -232,6 +233,22 @@ func (p *Proxy) Stage() *engine.Stage { return p.stage }
 
 // Patience is how long to wait for a cluster, unless the proxy is part of a cluster with its own time limit.
 const Patience = 30 * time.Second
+
+// passedWithin limits the wait for a request behind another one, to which the broker does not respond.
+const passedWithin = 2 * time.Second
+
+// FinishProducing waits until the requests that have arrived have met their faults, and are passed on. A client with
+// acks=0 does not wait for that.
+func (p *Proxy) FinishProducing() {
+	ctx, cancel := context.WithTimeout(p.ctx, passedWithin)
+	defer cancel()
+	p.mu.Lock()
+	conns := slices.Collect(maps.Keys(p.conns))
+	p.mu.Unlock()
+	for _, c := range conns {
+		c.awaitPassed(ctx, c.socket.Arrived())
+	}
+}
 
 // CloseClientConnections closes all connections of clients, which can connect again at once.
 func (p *Proxy) CloseClientConnections() {
