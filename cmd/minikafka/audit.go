@@ -82,7 +82,8 @@ func (f *auditFlags) failing(r *audit.Report) []audit.Finding {
 		isExpected := slices.ContainsFunc(f.expected, func(x auditor.Expectation) bool { return x.Topic == found.Topic })
 		isExtra := found.Kind == audit.Extra && isExpected && !auditor.IsInput(found.Producer)
 		isNamed := slices.Contains(f.failOn, found.Kind) && !basis.NoCommit.IsIn(found.Cause)
-		return engine.IsLossOfStored(&found) || found.Kind == audit.Missing || isExtra || isNamed
+		isPromised := found.IsLoss() && slices.ContainsFunc(found.Records, func(r audit.Record) bool { return r.ID != "" })
+		return engine.IsLossOfStored(&found) || isPromised || found.Kind == audit.Missing || isExtra || isNamed
 	}
 	return engine.Unaccepted(lists.Filter(r.Findings, fails), f.accepted)
 }

@@ -86,6 +86,32 @@ def test_a_wrong_guess_leads_to_the_right_call(kafka, guess, says):
         guess(kafka)
 
 
+def test_the_loss_of_an_expected_failure_stays_with_it(pytester):
+    pytester.makepyfile(
+        test_shop="""
+        import confluent_kafka, minikafka, pytest
+
+        @pytest.fixture(scope="module")
+        def shared():
+            with minikafka.Cluster(topics=["orders:1"]) as cluster:
+                yield cluster
+
+        @pytest.mark.xfail(strict=True)
+        def test_known_bug(shared):
+            accident = shared.accident("crash-before-replication", "orders")
+            producer = confluent_kafka.Producer({"bootstrap.servers": shared.bootstrap_servers, "acks": 1})
+            producer.produce("orders", "a book")
+            producer.flush(30)
+            accident.wait()
+            assert shared.records("orders")
+
+        def test_next(shared):
+            pass
+        """
+    )
+    pytester.runpytest_subprocess("-p", "no:sugar", "-p", "no:asyncio").assert_outcomes(passed=1, xfailed=1)
+
+
 def test_the_end_of_a_test(pytester):
     pytester.makepyfile(
         test_shop="""

@@ -74,7 +74,7 @@ func (t *Test) withoutSeen(r *audit.Report) *audit.Report {
 // closeFindings keeps later tests from answering for the findings that this one has accepted, or that its calls of Sent have
 // decided. Without the calls, the audit also reports what they excuse, such as a lost record whose send has failed.
 func (t *Test) closeFindings(r *audit.Report) {
-	accepted, topics := t.acceptedKinds(), t.SentTopics()
+	accepted, topics := t.Accepted(), t.SentTopics()
 	if len(r.Basis.Origins) == 0 || len(accepted)+len(topics) == 0 {
 		return
 	}

@@ -83,8 +83,11 @@ func (t *Test) SendResults(topic string) sent.Results { return t.now().sent[topi
 func (t *Test) InvalidBatch(topic string) string { return t.now().sent[topic].Invalid() }
 
 // unrecognizedIDs returns the failure of a test whose calls could not be checked in a report, or "". The audit has no
-// finding for that.
+// finding for that. The records may all be lost, so the test can accept that.
 func (t *Test) unrecognizedIDs(r *audit.Report) string {
+	if slices.Contains(t.Accepted(), audit.Lost) {
+		return ""
+	}
 	for _, topic := range t.SentTopics() {
 		if t.now().sent[topic].Coverage().Unrecognized {
 			site := t.now().site

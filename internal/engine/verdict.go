@@ -142,7 +142,7 @@ func (t *Test) judgeLosses(r, own *audit.Report, reason string) Verdict {
 
 // failFor lets a verdict fail for some findings, unless the test accepts them. reason is for [Test.Failure].
 func (t *Test) failFor(v *Verdict, findings []audit.Finding, reason string) {
-	v.Failing = Unaccepted(findings, t.acceptedKinds())
+	v.Failing = Unaccepted(findings, t.Accepted())
 	if len(v.Failing) == 0 {
 		return
 	}
@@ -161,7 +161,8 @@ func (t *Test) Accept(kinds ...audit.Kind) error {
 	return nil
 }
 
-func (t *Test) acceptedKinds() []audit.Kind {
+// Accepted returns the kinds of findings that do not fail the test.
+func (t *Test) Accepted() []audit.Kind {
 	return slices.Concat(t.now().accepted, t.stage.Owner().now().accepted)
 }
 
@@ -206,7 +207,7 @@ func (s *Stage) FinishOpenTests() (failures string) {
 // made its last report.
 func (s *Stage) CheckNoLoss(last *audit.Report) error {
 	owner := s.Owner()
-	if !s.RequireNoLoss || len(Unaccepted(owner.Own(last).Find(failing...), owner.acceptedKinds())) == 0 {
+	if !s.RequireNoLoss || len(Unaccepted(owner.Own(last).Find(failing...), owner.Accepted())) == 0 {
 		return nil
 	}
 	return fmt.Errorf("minikafka: %s", owner.Failure(last, "Close fails because of RequireNoLoss."))

@@ -3,6 +3,7 @@ package explore_test
 import (
 	"fmt"
 	"testing"
+	"time"
 
 	"github.com/minikafka/minikafka"
 )
@@ -17,6 +18,20 @@ var firstRunSubjects = map[string]subject{
 			c.Produce("orders", 0, minikafka.Values("END")...)
 		}
 	}},
+	"fault that never matches": {options: refusals, want: `ordres.*never matched`, test: func(t *testing.T, c *minikafka.Cluster) {
+		c.Fault(minikafka.Fault{Topic: "ordres", Effect: minikafka.LoseAnswer})
+		twoOrders(t, c)
+	}},
+	"fault that matches only in the first run": {
+		options: onlyWith("write-refused", minikafka.ExploreOptions{Ignore: []string{"bills"}}), passes: true, want: "were fine",
+		test: inTurn(func(t *testing.T, c *minikafka.Cluster) {
+			c.Fault(minikafka.Fault{APIs: []string{"Produce"}, Topic: "bills", DelayAnswer: time.Millisecond})
+			if c.FirstRun() {
+				c.CreateTopic("bills", 1)
+				_ = sendTo(t, c, "bills", "bill-0")
+			}
+		}, twoOrders),
+	},
 	"teardown of an ignored topic": {
 		options: onlyWith("write-refused", minikafka.ExploreOptions{Ignore: []string{"dead"}}), passes: true, want: "write-refused@orders/0_1",
 		test: func(t *testing.T, c *minikafka.Cluster) {

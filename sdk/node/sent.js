@@ -1,7 +1,6 @@
 // Collects the calls of sent, because a command for each would take milliseconds.
 const { builtin, nowUs } = require('./real.js')
-const { appendFileSync, existsSync, readFileSync, readdirSync, rmSync } = builtin('node:fs')
-const { basename, dirname, join } = builtin('node:path')
+const { appendFileSync, existsSync, readFileSync, rmSync } = builtin('node:fs')
 const { types } = builtin('node:util')
 const { executeSync, site } = require('./command.js')
 
@@ -98,18 +97,10 @@ function flush(control) {
 
 /**
  * An attached test keeps its calls in a file beside the socket, because a runner may kill its process before a check.
+ * The cluster reads what is left when it closes.
  * @type {(control: string, test: string) => string}
  */
 const fileOf = (control, test) => `${control}.calls-${test}`
-
-/**
- * Passes on the calls that attached tests have left behind.
- * @param {string} control
- */
-function flushAttached(control) {
-  const names = readdirSync(dirname(control)).filter((name) => name.startsWith(basename(fileOf(control, ''))))
-  for (const name of names) passOnFile(control, join(dirname(control), name))
-}
 
 /** @type {(control: string, file: string) => void} */
 function passOnFile(control, file) {
@@ -126,4 +117,4 @@ function passOn(control, { test, topic, calls }) {
   executeSync(['--control', control, `--for-test=${test}`, 'sent', '--', topic], JSON.stringify(calls.splice(0)))
 }
 
-module.exports = { collect, flush, flushAttached, newCall }
+module.exports = { collect, flush, newCall }

@@ -151,7 +151,20 @@ func newPlan(q *Request, faults []*installed) *plan {
 		p.apply(f, found)
 		p.later = faults[i+1:]
 	}
+	if len(p.applied) > 0 {
+		excuseOutdone(q, body, faults)
+	}
 	return p
+}
+
+// excuseOutdone notes the faults that match a request, but were not asked because an earlier one has taken it.
+// It calls no Match, which could count its calls.
+func excuseOutdone(q *Request, body kmsg.Request, faults []*installed) {
+	for _, f := range faults {
+		if f.check == nil && f.Match == nil && f.handle.IsIdle() && f.considers(q) && f.find(body, q.server.Topics) != nil {
+			f.handle.Excuse()
+		}
+	}
 }
 
 // withSession returns a request with the partitions that only its session names.

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/minikafka/minikafka/election"
+	"github.com/minikafka/minikafka/internal/audit/auditor"
 	"github.com/minikafka/minikafka/internal/audit/sent"
 	"github.com/minikafka/minikafka/internal/base/lists"
 	"github.com/minikafka/minikafka/internal/engine"
@@ -73,7 +74,11 @@ func auditFlags(flags *pflag.FlagSet, req *Request) {
 
 // audit reports what has happened to the records of all topics, or of some.
 func (e *Executor) audit(req Request) (string, any, error) {
-	r := e.stage.Test(req.Test).Audit(req.Args, req.Expected...)
+	topics := req.Args
+	if len(topics) > 0 { // The choice of topics must not hide an unmet expectation.
+		topics = slices.Concat(topics, lists.Map(req.Expected, func(x auditor.Expectation) string { return x.Topic }))
+	}
+	r := e.stage.Test(req.Test).Audit(topics, req.Expected...)
 	hasFindings := func(topic string) bool { return len(r.Only(topic).Findings) > 0 } // though it may be deleted
 	if err := e.know(slices.DeleteFunc(slices.Clone(req.Args), hasFindings)); err != nil {
 		return "", nil, err
@@ -85,7 +90,7 @@ func (e *Executor) audit(req Request) (string, any, error) {
 	if req.Lag {
 		story = e.stage.Test(req.Test).WithCircumstances(strings.TrimSpace(story))
 	}
-	return story, auditResult{r, story, e.stage.IsBlank(r, req.Args...)}, nil
+	return story, auditResult{r, story, e.stage.IsBlank(r, topics...)}, nil
 }
 
 func uncheckedFlags(flags *pflag.FlagSet, req *Request) {
@@ -100,6 +105,9 @@ func (e *Executor) unchecked(req Request) (string, any, error) {
 	test.NoteFramework(req.Framework)
 	others := ""
 	if req.IsLast {
+		if err := RecoverCalls(e.stage, e.Socket); err != nil {
+			return "", nil, err
+		}
 		others = e.stage.FinishOpenTests()
 	}
 	var v engine.Verdict

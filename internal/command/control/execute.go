@@ -23,6 +23,8 @@ type Executor struct {
 	// Only a user's own serve sets them, before the first request.
 	TopicDefaults  TopicDefaults
 	RefusesExpired bool
+	// Socket is the path for [RecoverCalls], or "".
+	Socket string
 
 	cluster cluster.Cluster
 	stage   *engine.Stage
