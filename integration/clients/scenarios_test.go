@@ -84,6 +84,7 @@ func heldInFlight(c *minikafka.Cluster, p *producer, count int) (release func())
 func lost(t *testing.T, client client) {
 	t.Parallel()
 	c := start(t)
+	c.Accept("lost")
 	p := client.produce(t, c, "1")
 	p.send(10)
 	p.awaitAll()

@@ -1,6 +1,7 @@
 package sent
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"math/rand/v2"
@@ -342,7 +343,7 @@ func (b *books) compare(t *testing.T) map[audit.Kind][]string {
 		}
 		for _, r := range f.All {
 			if f.Kind != audit.Reordered || !b.isReorderedBehindCallbacks(r) {
-				found[f.Kind] = append(found[f.Kind], r.Value)
+				found[f.Kind] = append(found[f.Kind], cmp.Or(r.ID, r.Value))
 			}
 		}
 	}
