@@ -98,20 +98,27 @@ func latestNamed(name string, broker int32, events []Event) Event {
 }
 
 // endOfLeadership returns the outage in which the broker of a refusal has lost its partition, or else the start of its successor.
+// It returns the zero Event if a later leader has stopped since, because the broker may have been appointed again without learning of it.
 func (r *Report) endOfLeadership(index int) Event {
 	refusal := r.Timeline[index]
-	var down, end Event
+	var down, end, leader Event
 	hasLed := false
+	isOutdated := false
 	for _, e := range r.Timeline[:index] {
 		leads := e.Kind == Leads && e.sharesPartition(refusal)
 		mayResume := down.Kind == "" || down.Name == "pause"
+		if leads {
+			leader = e
+		}
 		switch {
 		case e.Broker != refusal.Broker:
+			isOutdated = isOutdated || (end.Kind != "" && e.Kind == NodeDown && e.Broker == leader.Broker)
 			if leads && hasLed {
 				end = cmp.Or(end, down, e)
 			}
 		case leads:
 			hasLed = true
+			isOutdated = false
 			down = Event{}
 			end = Event{}
 		case e.Kind == NodeDown && hasLed && mayResume:
@@ -119,6 +126,9 @@ func (r *Report) endOfLeadership(index int) Event {
 		case e.Kind == NodeUp && mayResume:
 			down = Event{}
 		}
+	}
+	if isOutdated {
+		return Event{}
 	}
 	return cmp.Or(end, down, r.imminentLeader(index))
 }

@@ -46,6 +46,7 @@ type partitionEvidence struct {
 	decided   map[int64]decidedBatch // by offset
 	inherited int64                  // see [Ledger.inherited]
 	copies    []Copy                 // if it has no leader
+	leaderEnd outage                 // see [Ledger.endOfLeader]
 	// uncommitted are the acknowledged offsets of open and aborted transactions, in order.
 	uncommitted []offsetRange
 	// maybeCommitted are those of the transactions whose commits have got no final response, in order. acked has neither kind.
@@ -156,6 +157,7 @@ func (e *evidence) addPartition(l *Ledger, p *partitionLedger) {
 	}
 	c.provisional = l.mayChange(p)
 	c.lost = p.losses()
+	c.leaderEnd = l.endOfLeader(p)
 	c.epochEnds = maps.Clone(p.epochEnds)
 	e.partitions[p.id.Partition] = c
 }

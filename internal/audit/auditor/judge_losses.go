@@ -63,7 +63,7 @@ func (p *partitionEvidence) bestReplicaEnd(epoch int32, stopped bool) (reach int
 	return reach
 }
 
-// inspect judges a partition that has no leader by its replicas. down is how its last leader has ended.
+// inspect judges a partition that has no leader by its replicas. down is the latest outage of its last leader.
 func (e *evidence) inspect(p *partitionEvidence, down outage, powerCut time.Time) {
 	files, ok := e.logs.(Files)
 	if !ok || len(p.acked)+len(p.attempts) == 0 || !e.exists(p) {
@@ -77,7 +77,7 @@ func (e *evidence) inspect(p *partitionEvidence, down outage, powerCut time.Time
 	if p.copies == nil {
 		return
 	}
-	gone := cause{at: down.Time, events: []audit.Event{down.Event}, outside: true, powerCut: powerCut, text: "no replica has the records"}
+	gone := cause{at: down.Time, events: []audit.Event{p.leaderEnd.Event}, outside: true, powerCut: powerCut, text: "no replica has the records"}
 	stopped := gone
 	stopped.text = "the partition has no leader, and only stopped brokers have the records"
 	for _, r := range p.acked {

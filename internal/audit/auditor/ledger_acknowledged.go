@@ -81,6 +81,7 @@ type loss struct {
 type cause struct {
 	at       time.Time
 	epoch    int32         // of the new leader
+	ended    int32         // the epoch of the leader before it
 	text     string        // completes "lost, because"
 	events   []audit.Event // that it blames
 	unclean  bool
@@ -105,7 +106,10 @@ func (l *Ledger) powerCut(id log.PartitionID) time.Time {
 func (l *Ledger) explain(p *partitionLedger, s *Leadership) cause {
 	was := p.leader.Broker
 	// Kafka also calls it unclean if the only replica returns after a power cut.
-	c := cause{at: l.now, epoch: s.Epoch, unclean: s.Unclean && was != s.Broker, outside: l.Outside, powerCut: l.powerCut(p.id)}
+	c := cause{
+		at: l.now, epoch: s.Epoch, ended: p.leader.Epoch,
+		unclean: s.Unclean && was != s.Broker, outside: l.Outside, powerCut: l.powerCut(p.id),
+	}
 	lostPower := !c.powerCut.IsZero() && !c.powerCut.Before(p.cause.at)
 	old := l.endOfLeader(p)
 	c.events = []audit.Event{old.Event}
@@ -130,6 +134,17 @@ func (l *Ledger) explain(p *partitionLedger, s *Leadership) cause {
 	return c
 }
 
+// causeOfLate explains the loss of what a former leader has acknowledged. The ledger knows only the newest change of leaders,
+// so it names no occasion if an earlier one has ended that leader's epoch.
+func (p *partitionLedger) causeOfLate(epoch int32) cause {
+	c := p.cause
+	if epoch < c.ended {
+		c.text = fmt.Sprintf("the producer wrote to a former leader, and broker %d became leader without the records", p.leader.Broker)
+		c.events = nil
+	}
+	return c
+}
+
 // acknowledge records that a producer was told that a batch is stored.
 func (p *partitionLedger) acknowledge(l *Ledger, r offsetRange) {
 	l.count(p, r.producer, r.count)
@@ -138,7 +153,7 @@ func (p *partitionLedger) acknowledge(l *Ledger, r offsetRange) {
 		// A late response of an earlier leader.
 		var gone offsetRange
 		r, gone = r.cut(p.epochEnd(r.epoch))
-		p.addLoss(gone)
+		p.lost = appendRanges(p.lost, loss{offsetRange: gone, cause: p.causeOfLate(r.epoch)})
 		if r.empty() {
 			return
 		}
@@ -230,7 +245,7 @@ func (p *partitionLedger) check(l *Ledger, previous int32) {
 		if end := p.epochEnd(acked[i].epoch); end <= acked[i].last {
 			kept, gone := acked[i].cut(end)
 			acked[i] = kept
-			p.addLoss(gone)
+			p.lost = appendRanges(p.lost, loss{offsetRange: gone, cause: p.cause})
 		}
 	}
 	p.acked = slices.DeleteFunc(acked, offsetRange.empty)
@@ -266,10 +281,6 @@ func (p *partitionLedger) resolveDoubtful(l *Ledger, previous int32) []offsetRan
 		out = appendRanges(out, before, moved, after)
 	}
 	return out
-}
-
-func (p *partitionLedger) addLoss(r offsetRange) {
-	p.lost = appendRanges(p.lost, loss{offsetRange: r, cause: p.cause})
 }
 
 // retract takes back an acknowledgement that did not arrive.

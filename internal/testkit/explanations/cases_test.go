@@ -50,17 +50,36 @@ func TestKnownHistories(t *testing.T) {
 			stop{2, hung}, bringBack{2}, send{Value: "order", Broker: 2, Age: time.Second},
 		}},
 		"a request without acks goes to a follower": {Replicas: 3, MinISR: 1, steps: []step{stop{2, crashed}, sending(1, 0)}},
+		"a deposed leader resumes after two changes of leaders": {Replicas: 3, MinISR: 1, steps: []step{
+			stop{0, hung}, sending(0, 0), failover, stop{1, crashed}, bringBack{0},
+		}},
+		"a former leader does not learn that it leads again": {Replicas: 3, MinISR: 1, steps: []step{
+			stop{0, crashed}, bringBack{0}, failover, isolate{0}, stop{1, crashed}, sending(0, 1),
+		}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			s.IsRepaired = true
-			h := play(t, s)
-			if len(h.report.Findings) == 0 {
-				t.Errorf("there is no finding:\n%v", h)
-			}
-			for _, m := range slices.Concat(h.untrueClaims(), h.uselessFixes(t)) {
-				t.Errorf("it is not true that %s: %s\n%v", m.rule, m.detail, h)
-			}
+			expectTrueFindings(t, s)
 		})
+	}
+}
+
+// The occasion is the fault that has ended the last leader's reign, and not the latest one of that broker.
+func TestFormerLeaderFailsAgain(t *testing.T) {
+	t.Parallel()
+	expectTrueFindings(t, script{Replicas: 2, MinISR: 1, steps: []step{
+		send{Value: "order", Acks: acksAll}, isolate{1}, stop{0, crashed}, stop{1, crashed}, bringBack{0}, stop{0, lostPower},
+	}})
+}
+
+func expectTrueFindings(t *testing.T, s script) {
+	t.Helper()
+	h := play(t, s)
+	if len(h.report.Findings) == 0 {
+		t.Errorf("there is no finding:\n%v", h)
+	}
+	for _, m := range slices.Concat(h.untrueClaims(), h.uselessFixes(t)) {
+		t.Errorf("it is not true that %s: %s\n%v", m.rule, m.detail, h)
 	}
 }
