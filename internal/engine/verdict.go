@@ -148,7 +148,18 @@ func (t *Test) failFor(v *Verdict, findings []audit.Finding, reason string) {
 	}
 	kinds := lists.Map(KindsToAccept(v.Failing), func(kind string) string { return `"` + kind + `"` })
 	v.Unmet = fmt.Sprintf("%s\nIf the test means to cause this, call %s(%s).",
-		t.Failure(v.Report, reason), callsite.Method(t.now().site, "Accept"), strings.Join(kinds, ", "))
+		t.Failure(v.dueReport(), reason), callsite.Method(t.now().site, "Accept"), strings.Join(kinds, ", "))
+}
+
+// dueReport returns the report for the text of a failure. If the suite or another test has yet to meet an expectation, it has only
+// the topics that fail this test.
+func (v Verdict) dueReport() *audit.Report {
+	topics := lists.Map(v.Failing, func(f audit.Finding) string { return f.Topic })
+	isNotDue := func(f audit.Finding) bool { return !slices.Contains(topics, f.Topic) }
+	if slices.ContainsFunc(v.Report.Find(audit.Missing), isNotDue) {
+		return v.Report.Only(topics...)
+	}
+	return v.Report
 }
 
 // Accept lets findings of some kinds pass. What the owner accepts also holds for the other tests.
