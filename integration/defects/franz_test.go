@@ -58,6 +58,7 @@ func TestFranzMissesATruncation(t *testing.T) {
 	fetches := c.Fault(faults.Fault{APIs: []string{"Fetch"}, Count: faults.Always, DelayRequest: faults.UntilRemoved})
 	leader.Restart()
 	c.Produce("orders", 0, minikafka.Values("d", "e", "f", "g")...)
+	t.Logf("The consumer has tried %d fetches meanwhile.", fetches.Hits())
 	fetches.Remove()
 	time.AfterFunc(time.Second, refreshed.Remove) // later releases wait for this
 	read(1)

@@ -111,6 +111,7 @@ func TestKafkajsLosesARecordWithoutAKey(t *testing.T) {
 	for partition, want := range map[string][]string{"any": {"a", "a"}, "0": {"a", "b"}} {
 		t.Run("partition-"+partition, func(t *testing.T) {
 			c := minikafka.Start(t, minikafka.Topic("orders", 2))
+			c.Accept("lost")
 			in, out := start(t, env, "node", "programs/kafkajs.js", c.Bootstrap())
 			c.Fault(faults.Fault{APIs: []string{"Produce"}, Effect: faults.LoseAnswer})
 			for _, value := range []string{"a", "b"} {

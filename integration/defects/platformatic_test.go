@@ -170,6 +170,7 @@ func TestPlatformaticMissesATruncation(t *testing.T) {
 	fetches := c.Fault(faults.Fault{APIs: []string{"Fetch"}, Count: faults.Always, DelayRequest: faults.UntilRemoved})
 	c.Broker(0).Restart()
 	c.Produce("orders", 0, minikafka.Values("d", "e", "f", "g")...)
+	t.Logf("The consumer has tried %d fetches meanwhile.", fetches.Hits())
 	fetches.Remove()
 	out.expect("g")
 	// The group shows a commit at once, but the audit learns of it only with the response.

@@ -480,3 +480,9 @@ func (e *evidence) stable(p *partitionEvidence) (offset int64, isKnown bool) {
 	}
 	return 0, false
 }
+
+// predatesProxy reports whether a batch was in the log when the proxy began. The offset alone does not show that, because
+// the proxy may first look at a log after a client has written to it.
+func (e *evidence) predatesProxy(p *partitionEvidence, b *log.Batch) bool {
+	return e.outside && b.BaseOffset < p.inherited && b.MaxTimestamp <= e.ledger.from.UnixMilli()
+}

@@ -189,12 +189,6 @@ func (e *evidence) isSeeded(p *partitionEvidence, b *log.Batch) bool {
 	return e.predatesProxy(p, b)
 }
 
-// predatesProxy reports whether a batch was in the log when the proxy began. The offset alone does not show that, because
-// the proxy may first look at a log after a client has written to it.
-func (e *evidence) predatesProxy(p *partitionEvidence, b *log.Batch) bool {
-	return e.outside && b.BaseOffset < p.inherited && b.MaxTimestamp <= e.ledger.from.UnixMilli()
-}
-
 // allRecords is the time from which a log is read. Records may have the timestamp -1, and to Kafka, -2 means the log start.
 var allRecords = time.UnixMilli(-2)
 

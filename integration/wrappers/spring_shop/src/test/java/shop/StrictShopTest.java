@@ -127,10 +127,10 @@ class StrictShopTest {
     @Test
     void annotationHidesNoUnsafeTopic() {
         List<DynamicTest> ending = strictly(fresh -> {
-            send(fresh, "gifts", "gift-001");
-            send(fresh, "refunds", "refund-001");
+            send(fresh, "gifts", "gift-001", "gift-002");
+            send(fresh, "refunds", "refund-001", "refund-002");
             if (fresh.firstRun()) {
-                assertEquals(List.of("gift-001"), fresh.values("gifts"));
+                assertEquals(List.of("gift-001", "gift-002"), fresh.values("gifts"));
             }
         });
         requireFailure("Unsafe: gifts would have", ending);
