@@ -34,7 +34,7 @@ func TestFormats(t *testing.T) {
 	for _, format := range []string{
 		"2", "3", "4", "4-ed5f4ff", "4-6046289", "4-f77c8b4", "4-f0ffb8c4", "4-2685c740", "4-6db527d3", withUncheckedACLs, "4-d5d2519d",
 		"4-5d8af1af", "4-4776a685", "4-29e73036", "4-3240450d", "4-80efa315", "4-0ba15ad4", "4-ece5bd38", "4-893deb37", "4-867ea348",
-		"4-3a54abd6",
+		"4-3a54abd6", "4-430c609f",
 	} {
 		t.Run(format, func(t *testing.T) {
 			path, o := fmt.Sprintf("testdata/format-%s.zip", format), options(t.TempDir())
