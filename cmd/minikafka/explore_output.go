@@ -93,7 +93,10 @@ func (f *exploreFlags) save(r *report.Report, stdout io.Writer) error {
 	html := func(w io.Writer) error { return export.HTML(w, r) }
 	junit := func(w io.Writer) error { return export.JUnit(w, r) }
 	passwords := append(findPasswords(f.users, f.set, f.program.Args), f.passwords...)
-	return errors.Join(writeReport("--html", f.page, masking(html, passwords), stdout), writeReport("--junit", f.junit, masking(junit, passwords), stdout))
+	return errors.Join(
+		writeReport("--html", f.page, masking(html, passwords, f.declared...), stdout),
+		writeReport("--junit", f.junit, masking(junit, passwords, f.declared...), stdout),
+	)
 }
 
 var (

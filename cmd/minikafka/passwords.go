@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/minikafka/minikafka/internal/base/jaas"
+	"github.com/minikafka/minikafka/internal/base/lists"
 	"github.com/minikafka/minikafka/internal/base/process"
 	"github.com/minikafka/minikafka/server/cluster"
 )
@@ -61,14 +62,23 @@ func passwordsOf(o cluster.Options) []string {
 
 // masking returns a function that writes the same page or XML as write, but without the passwords. CI publishes such files,
 // and masks secrets only in its log.
-func masking(write func(io.Writer) error, passwords []string) func(io.Writer) error {
+//
+// A password that is also the name of a topic is masked only behind its user or its config. A masked topic would give it away.
+func masking(write func(io.Writer) error, passwords []string, topics ...cluster.Topic) func(io.Writer) error {
+	var pairs []string
+	for _, topic := range topics {
+		if slices.Contains(passwords, topic.Name) {
+			passwords = lists.Filter(passwords, func(password string) bool { return password != topic.Name })
+			pairs = append(pairs, ":"+topic.Name, ":"+masked, "="+topic.Name, "="+masked)
+		}
+	}
 	pattern := regexp.MustCompile(strings.Join(slices.Concat([]string{tags}, patternsOf(passwords), []string{entity}), "|"))
 	return func(w io.Writer) error {
 		var document strings.Builder
 		if err := write(&document); err != nil {
 			return err
 		}
-		_, err := io.WriteString(w, pattern.ReplaceAllStringFunc(document.String(), func(found string) string {
+		_, err := strings.NewReplacer(pairs...).WriteString(w, pattern.ReplaceAllStringFunc(document.String(), func(found string) string {
 			if onlyMarkup.MatchString(found) {
 				return found
 			}

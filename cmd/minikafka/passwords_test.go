@@ -65,3 +65,16 @@ func TestMaskingLeavesMarkupAlone(t *testing.T) {
 		t.Errorf("got %s and %v", file.String(), err)
 	}
 }
+
+func TestMaskingLeavesATopicAlone(t *testing.T) {
+	t.Parallel()
+	write := func(w io.Writer) error {
+		_, err := io.WriteString(w, "Lost in orders/0: --topic orders:1 --user shop:orders --set ssl.key.password=orders")
+		return err
+	}
+	const want = "Lost in orders/0: --topic orders:1 --user shop:*** --set ssl.key.password=***"
+	var file strings.Builder
+	if err := masking(write, []string{"orders"}, cluster.Topic{Name: "orders"})(&file); err != nil || file.String() != want {
+		t.Errorf("got %s and %v", file.String(), err)
+	}
+}

@@ -170,6 +170,6 @@ func (f *testProducerFlags) writeReport(r *producertest.Report, args []string, a
 		_, _ = fmt.Fprintln(stdout, text)
 	}
 	passwords := append(findPasswords(f.users, f.set, args), f.passwords...)
-	junit := masking(func(w io.Writer) error { return export.ProducerJUnit(w, r) }, passwords)
+	junit := masking(func(w io.Writer) error { return export.ProducerJUnit(w, r) }, passwords, f.declared...)
 	return exitOfVerdict(r.Fails(), r.Interrupted, r.Err(), errors.Join(unprinted, writeReport("--junit", f.junit, junit, stdout)))
 }

@@ -106,7 +106,6 @@ func (r *Report) endOfLeadership(index int) Event {
 	isOutdated := false
 	for _, e := range r.Timeline[:index] {
 		leads := e.Kind == Leads && e.sharesPartition(refusal)
-		mayResume := down.Kind == "" || down.Name == "pause"
 		if leads {
 			leader = e
 		}
@@ -121,16 +120,26 @@ func (r *Report) endOfLeadership(index int) Event {
 			isOutdated = false
 			down = Event{}
 			end = Event{}
-		case e.Kind == NodeDown && hasLed && mayResume:
-			down = e
-		case e.Kind == NodeUp && mayResume:
-			down = Event{}
+		case hasLed:
+			down = outageAfter(down, e)
 		}
 	}
 	if isOutdated {
 		return Event{}
 	}
 	return cmp.Or(end, down, r.imminentLeader(index))
+}
+
+// outageAfter returns the outage of a leader after one of its events, or the zero Event. Only a pause can end with the broker still the leader.
+func outageAfter(down, e Event) Event {
+	mayResume := down.Kind == "" || down.Name == "pause"
+	switch {
+	case e.Kind == NodeDown && mayResume:
+		return e
+	case e.Kind == NodeUp && mayResume:
+		return Event{}
+	}
+	return down
 }
 
 // imminentLeader returns the start of the next leader after a refusal, unless a fault or a repair has come first.

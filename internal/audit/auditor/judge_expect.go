@@ -230,13 +230,7 @@ func (t *tally) see(a *resolvedAttempt) {
 	if !t.start.precedes(a.partition.id, position{a.epoch, a.first}) {
 		return
 	}
-	producer := a.producer
-	if r := a.partition.rangeAt(a.first); producer == nil && r != nil && IsInput(r.producer) {
-		producer = r.producer
-	}
-	if producer == nil && t.predatesProxy(a.partition, &a.batch) {
-		producer = &audit.Producer{Acks: -1, ID: -1} // see [audit.Producer.Inherited]
-	}
+	producer := t.producerOf(a)
 	if IsInput(producer) {
 		t.input = producer
 	}
@@ -258,6 +252,20 @@ func (t *tally) see(a *resolvedAttempt) {
 			t.extra = append(t.extra, audit.Finding{Partition: a.partition.id.Partition, First: at, Last: at, Producer: producer, All: []audit.Record{reportRecord(&r, at)}})
 		}
 	}
+}
+
+// producerOf returns the producer of a batch, or nil if it is unknown. Input has one even if the ledger has seen no request for it.
+func (t *tally) producerOf(a *resolvedAttempt) *audit.Producer {
+	if a.producer != nil {
+		return a.producer
+	}
+	if r := a.partition.rangeAt(a.first); r != nil && IsInput(r.producer) {
+		return r.producer
+	}
+	if t.predatesProxy(a.partition, &a.batch) {
+		return &audit.Producer{Acks: -1, ID: -1} // see [audit.Producer.Inherited]
+	}
+	return nil
 }
 
 // take reports whether a record was awaited, as it is or without its headers or key.

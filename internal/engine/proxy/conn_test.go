@@ -172,6 +172,7 @@ func echoUnknown(conn net.Conn) {
 			own := conn.LocalAddr().(*net.TCPAddr)
 			brokers := []kmsg.MetadataResponseBroker{{Host: own.IP.String(), Port: int32(own.Port)}}
 			answer, _ = wire.AppendResponse(nil, h.CorrelationID, &kmsg.MetadataResponse{Version: h.Version, Brokers: brokers})
+		default: // Other requests get their echo.
 		}
 		_, _ = conn.Write(answer)
 	}
