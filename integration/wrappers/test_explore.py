@@ -64,3 +64,13 @@ def test_request_log_is_shown_apart_from_the_error(capfd: pytest.CaptureFixture[
 def test_skip_reaches_the_command() -> None:
     with pytest.raises(RuntimeError, match="the test is skipped"):
         minikafka.explore()(lambda kafka: pytest.skip())()
+
+
+@minikafka.explore("--only=crash-before-replication@orders/0#1", "--outage=1s", topics=["orders:1"])
+def test_a_named_run_may_hit_the_input(kafka: minikafka.Cluster) -> None:
+    try:
+        kafka.produce("orders", "order-001")
+    except RuntimeError as error:
+        kafka.sent("orders", "order-001", error)
+    else:
+        kafka.sent("orders", "order-001")
