@@ -115,7 +115,7 @@ func (s *topicIndex) forget(p *partitionLedger) {
 func (l *Ledger) mayChange(p *partitionLedger) bool {
 	leader := l.nodes[p.leader.Broker]
 	return (leader.ongoing() && !p.deleted) || // The ledger hears of a crash before it happens.
-		(p.compacted && p.isr.Seq > 0) || // The cleaner may remove a tombstone or a marker that a replica has missed.
+		(p.compacted && p.hasISRChanged) || // The cleaner may remove a tombstone or a marker that a replica has missed.
 		slices.ContainsFunc(p.acked, func(r offsetRange) bool { return r.txn.mayChange() }) ||
 		slices.ContainsFunc(p.lost, func(x loss) bool { return x.txn.mayChange() }) ||
 		slices.ContainsFunc(p.transactional, func(b transactionalBatch) bool { return b.txn.mayChange() })

@@ -30,7 +30,7 @@ func (c *comparison) compareTable() {
 		return
 	}
 	t := table{expired: time.Now().Add(-p.deleteRetention)}
-	mayHaveMissedTombstones := p.isr.Seq > 0 && c.ledger.from.Before(t.expired)
+	mayHaveMissedTombstones := p.hasISRChanged && c.ledger.from.Before(t.expired)
 	t.batches = p.storedBatches(c.batches(p, c.interfered() || mayHaveMissedTombstones))
 	all, ok := c.logs.(replicated)
 	if !ok || len(t.batches) == 0 {

@@ -340,6 +340,7 @@ func (l *Ledger) Note(e audit.Event) {
 		if e.Broker == p.leader.Broker || l.Outside {
 			p.isr = l.timeline.add(e)
 		}
+		p.hasISRChanged = true
 		l.noteReplicasChanged(p)
 	})
 }

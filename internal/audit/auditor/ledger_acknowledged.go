@@ -22,6 +22,7 @@ type partitionLedger struct {
 	leader           Leadership  // the newest
 	cause            cause       // of the newest change of leaders
 	isr              audit.Event // as its newest leader has it; Seq is 0 until it changes
+	hasISRChanged    bool        // under any leader
 	settings         Settings
 	lastProducer     *audit.Producer // nil until it gets records
 	// compacted is set if its cleanup.policy ever had compact. deleteRetention is the shortest since then.
