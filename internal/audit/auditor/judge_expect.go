@@ -168,7 +168,7 @@ func compare(x Expectation, topics []*evidence) {
 	ofClients := t.others
 	if t.input != nil {
 		t.countsInput = true
-		t.countAll(topics)
+		whole = t.countAll(topics) && whole
 	}
 	causes := t.causes()
 	surplus = min(surplus, t.others)

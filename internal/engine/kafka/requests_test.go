@@ -1,6 +1,7 @@
 package kafka_test
 
 import (
+	"flag"
 	"fmt"
 	"maps"
 	"slices"
@@ -19,6 +20,8 @@ import (
 	"github.com/minikafka/minikafka/server/faults"
 )
 
+var everyCode = flag.Bool("every-code", false, "let TestOwnRequests inject each error code, which takes ten minutes")
+
 func behindProxy(t *testing.T, version string) (*minikafka.Cluster, *proxied.World) {
 	t.Helper()
 	opts := []minikafka.Option{minikafka.Brokers(2), minikafka.KafkaVersion(version)}
@@ -30,7 +33,7 @@ func behindProxy(t *testing.T, version string) (*minikafka.Cluster, *proxied.Wor
 }
 
 // TestOwnRequests makes the calls of a user in front of each release, and with faults in each request that they send.
-// Without MINIKAFKA_SEED, it tries only a few error codes.
+// Without -every-code, it tries only a few error codes.
 func TestOwnRequests(t *testing.T) {
 	t.Parallel()
 	for tenths := 28; ; tenths++ {
@@ -113,7 +116,7 @@ func injectAll(t *testing.T, version string, step proxied.Step) {
 	hits := 0
 	for _, api := range slices.Sorted(maps.Keys(counts)) {
 		for _, f := range faultsOf(api) {
-			if !seed.Given() && !f.isBasic && random.IntN(100) > 0 {
+			if !*everyCode && !f.isBasic && random.IntN(100) > 0 {
 				continue
 			}
 			f.APIs, f.ClientID = []string{api}, proxyID
