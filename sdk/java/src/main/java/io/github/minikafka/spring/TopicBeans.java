@@ -7,7 +7,6 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.clients.admin.Admin;
-import org.apache.kafka.clients.admin.CreateTopicsOptions;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.springframework.kafka.core.KafkaAdmin;
 import org.springframework.test.util.ReflectionTestUtils;
@@ -29,7 +28,7 @@ final class TopicBeans {
         topics.removeIf(topic -> !existing.contains(topic.name()) || hasSettings(cluster.partition(topic.name(), 0), topic));
         if (!topics.isEmpty()) {
             try (Admin admin = Admin.create(cluster.clientProperties())) { // Its close waits for the response.
-                admin.createTopics(topics, new CreateTopicsOptions().validateOnly(true));
+                admin.createTopics(topics); // Explore ignores a request that only validates.
             }
         }
     }
