@@ -166,4 +166,6 @@ def test_the_end_of_a_test(pytester):
     )
     result = pytester.runpytest_subprocess("-p", "no:sugar", "-p", "no:asyncio", "-W", "error::UserWarning")
     result.assert_outcomes(passed=6, failed=3, errors=2, skipped=1)
-    result.stdout.fnmatch_lines(["*ordres*never matched*", "FAILED *test_unmet*", "FAILED *test_looks*", "ERROR *after_teardown*", "ERROR *in_shared*"])
+    result.stdout.fnmatch_lines(
+        ["*ordres*never matched*", "FAILED *test_unmet*", "FAILED *test_looks*", "ERROR *after_teardown*", "ERROR *in_shared*"]
+    )

@@ -3,8 +3,9 @@
 import json
 import os
 
-import minikafka
 from confluent_kafka import Consumer
+
+import minikafka
 
 SHOP = json.loads(os.environ["MINIKAFKA_TEST_SHOP"])
 
