@@ -39,8 +39,10 @@ func (v Verdict) String() string {
 type Ending struct {
 	// RequireNoLoss adds the check of [Test.NoLoss].
 	RequireNoLoss bool
-	// IsDecided leaves out all other checks, because the test has failed, was skipped, or is a run of an exploration.
+	// IsDecided leaves out all other checks, as for a test that has failed, or a run of an exploration.
 	IsDecided bool
+	// IsSkipped leaves only the check for losses without a promise, which overlapping tests may have left to this one.
+	IsSkipped bool
 	// Expected replaces the test's expectations for its topics.
 	Expected []auditor.Expectation
 }
@@ -60,6 +62,9 @@ func (t *Test) Judge(how Ending) Verdict {
 	switch {
 	case how.IsDecided || v.Unmet != "":
 		return v
+	case how.IsSkipped:
+		t.failFor(&v, t.unpromisedLosses(r, isLast), "")
+		return v
 	case t.WillRepeat():
 		v = t.judgeLosses(r, t.withoutSeen(r), "The test checked for losses before its accident was over, and the same check fails now.")
 	}
@@ -69,7 +74,7 @@ func (t *Test) Judge(how Ending) Verdict {
 		return v
 	}
 	if v.Unmet == "" {
-		t.failFor(&v, t.breaches(r, expected, isLast), "")
+		t.failFor(&v, append(t.breaches(r, expected), t.unpromisedLosses(r, isLast)...), "")
 	}
 	v.Unmet = cmp.Or(v.Unmet, t.unrecognizedIDs(r), t.FailedFault(true))
 	if v.Unmet == "" {
@@ -78,8 +83,8 @@ func (t *Test) Judge(how Ending) Verdict {
 	return v
 }
 
-// breaches returns the findings that fail a test without RequireNoLoss. expected are the topics of its expectations.
-func (t *Test) breaches(r *audit.Report, expected []string, isLast bool) []audit.Finding {
+// breaches returns the findings that break the promises of a test. expected are the topics of its expectations.
+func (t *Test) breaches(r *audit.Report, expected []string) []audit.Finding {
 	p, extras := t.now(), extrasIn(r)
 	breaksPromise := func(f audit.Finding) bool {
 		isExpected := slices.Contains(expected, f.Topic)
@@ -94,12 +99,16 @@ func (t *Test) breaches(r *audit.Report, expected []string, isLast bool) []audit
 		}
 		return f.IsLoss() || slices.ContainsFunc(f.Basis.Promised, isUnseenCopy)
 	}
-	found := lists.Filter(r.Findings, breaksPromise)
-	if isLast && len(r.Lost()) > 0 {
-		isUnpromised := func(f audit.Finding) bool { return IsLossOfStored(&f) && f.Count > f.Basis.Identified }
-		found = append(found, lists.Filter(t.withoutSeen(r).Findings, isUnpromised)...)
+	return lists.Filter(r.Findings, breaksPromise)
+}
+
+// unpromisedLosses returns the other losses that no test has seen. They fail only the last of the tests that overlap.
+func (t *Test) unpromisedLosses(r *audit.Report, isLast bool) []audit.Finding {
+	if !isLast || len(r.Lost()) == 0 {
+		return nil
 	}
-	return found
+	isUnpromised := func(f audit.Finding) bool { return IsLossOfStored(&f) && f.Count > f.Basis.Identified }
+	return lists.Filter(t.withoutSeen(r).Findings, isUnpromised)
 }
 
 // IsLossOfStored reports whether a finding is about lost records of a client that a broker has acknowledged or stored.

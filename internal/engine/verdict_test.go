@@ -30,7 +30,7 @@ const (
 // modelTest is a generated test, with what the rule needs to know of it.
 type modelTest struct {
 	*minikafka.Cluster
-	fake     *faketest.T
+	fake     *skippable
 	topic    string
 	promises string // "Sent", "Expect" or ""
 	accepted []minikafka.FindingKind
@@ -40,6 +40,15 @@ type modelTest struct {
 	copies, others         int
 	seenCopies, seenOthers int
 }
+
+// skippable is a test that may have called Skip.
+type skippable struct {
+	faketest.T
+	isSkipped bool
+}
+
+func (s *skippable) Failed() bool  { return s.Failure != "" }
+func (s *skippable) Skipped() bool { return s.isSkipped }
 
 // model generates the tests of one cluster, and judges them by the rule in docs/reference/SHARING.md.
 type model struct {
@@ -105,7 +114,7 @@ func (m *model) begin(opts []minikafka.Option) {
 		return slices.ContainsFunc(m.open, func(other *modelTest) bool { return other.topic == topic })
 	}
 	free := slices.DeleteFunc(slices.Clone(modelTopics), isTaken)
-	test := &modelTest{fake: &faketest.T{}, topic: oneOf(m, free...), promises: oneOf(m, "Sent", "Expect", "")}
+	test := &modelTest{fake: &skippable{}, topic: oneOf(m, free...), promises: oneOf(m, "Sent", "Expect", "")}
 	if m.shared == nil {
 		test.Cluster = minikafka.Start(test.fake, opts...)
 	} else {
@@ -210,8 +219,9 @@ func (m *model) end(test *modelTest) {
 	hasCopy := test.copies > test.seenCopies && !slices.Contains(test.accepted, "duplicated")
 	hasOther := test.hasExpected && test.others > test.seenOthers
 	mustFail := (hasLoss && !acceptsLoss) || hasCopy || hasOther
+	test.fake.isSkipped = m.shared != nil && test.promises == "" && m.random.IntN(2) == 0 // A skip hides no loss of the others.
 	test.fake.End()
-	m.tell(test, "ends")
+	m.tell(test, "ends; skipped: %t", test.fake.isSkipped)
 	if failure := test.fake.Failure; (failure != "") != mustFail {
 		m.Errorf("%s\nIt must fail: %t, but its failure is:\n%s", strings.Join(m.story, "\n"), mustFail, failure)
 	}
