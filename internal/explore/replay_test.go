@@ -30,6 +30,23 @@ func TestReplayLineChoosesOneRun(t *testing.T) {
 	}
 }
 
+func TestTwoExplorationsInOneTest(t *testing.T) {
+	t.Parallel()
+	runs := 0
+	for range 2 {
+		minikafka.Explore(t, func(t *testing.T, c *minikafka.Cluster) {
+			runs++
+			if strings.Contains(t.TempDir(), "#") {
+				t.Errorf("the directory of %s does not fit into a URI", t.Name())
+			}
+			reliable(t, c)
+		}, minikafka.Topic("orders", 1), minikafka.Exploring(minikafka.ExploreOptions{VirtualTime: true, Runs: 1}))
+	}
+	if runs < 6 {
+		t.Errorf("got %d runs, want two without faults and one with an accident in each exploration", runs)
+	}
+}
+
 // IDEs and gotestsum repeat a failed subtest by its name.
 func TestRerunOfASubtestFails(t *testing.T) {
 	t.Parallel()
@@ -43,8 +60,8 @@ func TestRerunOfASubtestFails(t *testing.T) {
 		{"careless", anchored("TestSubject/crash-before-replication@orders/0_4"), "no accident took place"},
 		{retrying, anchored("TestSubject/no-leader@orders/0_3/short-outage"), "1 run duplicated records"},
 		{retrying, anchored("TestSubject/no-leader@orders/0_3/alone/short-outage"), "1 run duplicated records"},
-		{retrying, anchored("TestSubject/no-leader@orders/0_3/short-outage-2"), "1 run duplicated records"},
-		{"nil map without faults", anchored("TestSubject/without-faults-2"), "nil map"},
+		{retrying, anchored("TestSubject/no-leader@orders/0_3/short-outage/2"), "1 run duplicated records"},
+		{"nil map without faults", anchored("TestSubject/without-faults/2"), "nil map"},
 	} {
 		t.Run(c.pattern, func(t *testing.T) {
 			t.Parallel()

@@ -17,12 +17,26 @@ import (
 type Runs struct {
 	t       *testing.T
 	pattern string
-	// begun has the names of the runs that go test has chosen, and taken those of all subtests.
-	begun, taken sync.Map
+	// begun has the names of the runs that go test has chosen.
+	begun sync.Map
+}
+
+// taken has each subtest of the running tests. A test may make several explorations, whose runs have the same names.
+var taken sync.Map
+
+type subtest struct {
+	parent *testing.T
+	name   string
 }
 
 // NewRuns returns the runs of a test. pattern is the value of -run.
 func NewRuns(t *testing.T, pattern string) *Runs { return &Runs{t: t, pattern: pattern} }
+
+// Has reports whether the test has a run with some name, also from an earlier exploration.
+func (r *Runs) Has(name string) bool {
+	_, isTaken := taken.Load(subtest{r.t, spell(name)})
+	return isTaken
+}
 
 // Run is like t.Run with name+variant. A variant, such as "/alone", says why a run is repeated.
 func (r *Runs) Run(name, variant string, test func(*testing.T)) {
@@ -45,14 +59,16 @@ func (r *Runs) Force(name string, test func(*testing.T)) {
 // spell returns the name that a run has as a subtest.
 func spell(name string) string { return strings.ReplaceAll(name, "#", "_") }
 
-// unique numbers a name that is taken. Otherwise go test would do that, as in name#01.
+// unique numbers a name that is taken. Otherwise go test would do that, as in name#01. The number is a level of its own, so
+// that -run chooses the subtest together with its namesake.
 func (r *Runs) unique(name string) string {
-	free := name
+	free := subtest{r.t, name}
 	for n := 2; ; n++ {
-		if _, isTaken := r.taken.LoadOrStore(free, true); !isTaken {
-			return free
+		if _, isTaken := taken.LoadOrStore(free, true); !isTaken {
+			r.t.Cleanup(func() { taken.Delete(free) })
+			return free.name
 		}
-		free = fmt.Sprint(name, "-", n)
+		free.name = fmt.Sprint(name, "/", n)
 	}
 }
 
