@@ -99,17 +99,17 @@ func (s *Stage) MinISR(topic string) int {
 }
 
 // SpareInput calls produce. In an explored test, the input takes turns with the run's accident, so that it meets no fault.
-func (s *Stage) SpareInput(produce func() (int64, error)) (offset int64, err error) {
+func (s *Stage) SpareInput(produce func() (int64, error), waitHealthy func() error) (offset int64, err error) {
 	if !s.Repeated.Load() {
 		return produce()
 	}
 	s.Input <- struct{}{}
 	defer func() { <-s.Input }()
-	// The repair waits only for the ISR of the partition that the accident has hit. After a timeout, err says what is wrong.
-	_ = s.Wait("enough replicas", func() bool {
-		offset, err = produce()
-		return !errors.Is(err, kerr.NotEnoughReplicas)
-	})
+	offset, err = produce()
+	// The repair waits only for the ISR of the partition that the accident has hit.
+	if errors.Is(err, kerr.NotEnoughReplicas) && waitHealthy() == nil {
+		return produce()
+	}
 	return offset, err
 }
 

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/minikafka/minikafka"
@@ -265,24 +266,47 @@ var consumerSubjects = map[string]subject{
 		options: ofConsumer(minikafka.ExploreOptions{Also: []string{"too-few-replicas", "no-leader", "pause", "crash-before-write", "all-brokers-down"}}),
 		passes:  true, want: "too-few-replicas@OffsetFetch", test: feedsAllTheTime,
 	},
-	"input while replicas catch up": {options: redeliveryOnly, passes: true, want: survives, test: func(t *testing.T, c *minikafka.Cluster) {
-		if !strings.Contains(t.Name(), "@") {
-			books{idempotent: true}.test(t, c)
-			return
-		}
-		c.Broker(1).Shutdown()
-		c.Broker(2).Shutdown()
-		beside(inBatches, func(*testing.T, *minikafka.Cluster) {
-			time.Sleep(time.Second)
-			c.Broker(1).Restart()
-			c.Broker(2).Restart()
-		})(t, c)
-		books{idempotent: true}.read(t, c)
-	}},
+	"input while replicas catch up": {options: withAudits, passes: true, want: survives, test: inTurn(inAccident(lateInput), books{idempotent: true}.test)},
+	"input that is meant to be refused": {
+		options: withAudits, passes: true, want: survives, test: inTurn(inAccident(refusedInput), books{idempotent: true}.test),
+	},
 	"input while a broker stays down": {
 		options: ofConsumer(minikafka.ExploreOptions{Strict: true, Also: []string{"crash-before-write"}}), passes: true, want: "crash-before-write@OffsetFetch",
 		test: inTurn(feedsAllTheTime, func(t *testing.T, c *minikafka.Cluster) { c.CreateTopic("bills", 1); sendTwo(t, c, "bills") }),
 	},
+}
+
+var withAudits = ofConsumer(minikafka.ExploreOptions{Ignore: []string{"audits"}}, minikafka.Topic("audits", 1))
+
+// inAccident returns a test that does nothing in the runs without faults.
+func inAccident(test func(*testing.T, *minikafka.Cluster)) func(*testing.T, *minikafka.Cluster) {
+	return func(t *testing.T, c *minikafka.Cluster) {
+		if strings.Contains(t.Name(), "@") {
+			test(t, c)
+		}
+	}
+}
+
+// lateInput writes to the topic audits while its followers are running, but have yet to catch up.
+func lateInput(_ *testing.T, c *minikafka.Cluster) {
+	release := c.HoldReplication("audits", 0)
+	leader := c.Leader("audits", 0)
+	leader.Produce("audits", 0, minikafka.Values("first")...)
+	c.WaitISR("audits", 0, leader.ID())
+	time.AfterFunc(time.Second, release)
+	c.Produce("audits", 0, minikafka.Values("second")...)
+}
+
+// refusedInput stops two brokers, and expects the topic audits to refuse a record.
+func refusedInput(t *testing.T, c *minikafka.Cluster) {
+	c.Broker(1).Shutdown()
+	c.Broker(2).Shutdown()
+	if _, err := c.Unchecked().Produce("audits", 0, minikafka.Values("refused")...); !errors.Is(err, kerr.NotEnoughReplicas) {
+		t.Errorf("got %v, want NOT_ENOUGH_REPLICAS", err)
+	}
+	c.Broker(1).Restart()
+	c.Broker(2).Restart()
+	c.WaitHealthy()
 }
 
 // beside returns a test that runs two parts at the same time.
