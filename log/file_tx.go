@@ -111,6 +111,10 @@ func (t *fileTx) publish() {
 	for _, d := range t.drafts {
 		p := d.p
 		p.mu.Lock()
+		if p.endMoved != nil && p.tail.end != d.tail.end {
+			p.endMoved()
+			p.endMoved = nil
+		}
 		p.meta, p.tail, p.epochs, p.synced, p.gone, p.snapshots = d.meta, d.tail, d.epochs, d.synced, d.gone, d.snapshots
 		p.absent = d.absent
 		for _, f := range d.publish {

@@ -58,3 +58,30 @@ func TestExpectationBeginsInTheLogOfTheLatestLeader(t *testing.T) {
 		}
 	}
 }
+
+func TestEndIsLookedUpAgainOnlyAfterItHasMoved(t *testing.T) {
+	t.Parallel()
+	s, stored := newFakePartition(t), replicaOf(t, "a=1")
+	s.lead(1, 0)
+	lookups := 0
+	wantEnd := func(offset int64, wantLookups int) {
+		t.Helper()
+		fromNow := s.FromNow(func(int32, string, int32) *log.Partition {
+			lookups++
+			return stored
+		})
+		if got := fromNow(Expectation{}).start.end(s.id).offset; got != offset || lookups != wantLookups {
+			t.Errorf("the expectation begins at offset %d after %d lookups, want %d after %d", got, lookups, offset, wantLookups)
+		}
+	}
+	wantEnd(1, 1)
+	for next := int64(1); next < 3; next++ { // The ledger hears nothing of these records.
+		if err := stored.Append([]log.Entry{{Index: uint64(next + 1), Term: 1, Kind: log.KindStub, Base: next, Last: next}}, false); err != nil {
+			t.Fatal(err)
+		}
+		wantEnd(next+1, int(next+1))
+		wantEnd(next+1, int(next+1))
+	}
+	s.NodeChanged(0, Running) // A broker that has restarted has another log.
+	wantEnd(3, 4)
+}

@@ -36,6 +36,7 @@ func (l *Ledger) edit(id log.PartitionID) *partitionLedger {
 func (l *Ledger) touch(p *partitionLedger) {
 	p.changes++
 	l.index.edited[p.id.Topic] = true
+	l.ends.setMoved(p.id, true)
 }
 
 // editing is [Ledger.edit] for those of some attempts that match. The partitions of the others stay clean.

@@ -16,7 +16,6 @@ import (
 	"github.com/minikafka/minikafka/internal/audit/interference"
 	"github.com/minikafka/minikafka/internal/audit/lag"
 	"github.com/minikafka/minikafka/internal/audit/sent"
-	"github.com/minikafka/minikafka/internal/base/immutable"
 	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/server/audit"
 )
@@ -44,7 +43,7 @@ type Ledger struct {
 	byTopic      map[log.TopicID][]*partitionLedger
 	sources      map[basis.Source]bool // those that have a total
 	index        topicIndex
-	ends         immutable.Map          // the position of each partition that [Ledger.FromNow] has noted
+	ends         logEnds
 	unknown      int                    // how many of the partitions do not exist
 	deleted      []log.TopicID          // the oldest first
 	closedTopics map[string]time.Time   // by name, when a deleted topic got the last record that is forgotten
@@ -95,7 +94,7 @@ func newLedger(limits bounds, interfered *interference.Record) *Ledger {
 		calls: map[string][]*sent.Calls{}, conns: map[connectionKey]*connection{}, libraries: map[string]greeting{},
 		inherited: map[log.PartitionID]int64{}, clients: map[string]*client{},
 		byTopic: map[log.TopicID][]*partitionLedger{}, closedTopics: map[string]time.Time{}, closedIDs: map[log.TopicID]string{}, streams: map[string]map[string]*stream{},
-		sources: map[basis.Source]bool{}, index: topicIndex{edited: map[log.TopicID]bool{}},
+		sources: map[basis.Source]bool{}, index: topicIndex{edited: map[log.TopicID]bool{}}, ends: logEnds{moved: map[log.PartitionID]bool{}},
 		bounds: limits, settled: newDraft(),
 	}
 }

@@ -63,10 +63,7 @@ type partitionLedger struct {
 	groups map[string]*groupOffset
 	// changes counts its edits. The partition is clean while their sum with [Ledger.version] is cleanAt. See judge_clean.go.
 	changes, cleanAt int64
-	// leaderLog is the log that [Ledger.FromNow] has found when that sum was leaderLogAt, or nil.
-	leaderLog   *log.Partition
-	leaderLogAt int64
-	notedEnd    position // as in [Ledger.ends]
+	notedEnd         position // as in [logEnds.noted]
 }
 
 // loss is a range that is in the log no more.

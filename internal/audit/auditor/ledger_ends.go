@@ -1,10 +1,35 @@
 package auditor
 
 import (
+	"maps"
+	"slices"
+	"sync"
 	"time"
 
+	"github.com/minikafka/minikafka/internal/base/immutable"
 	"github.com/minikafka/minikafka/log"
 )
+
+// logEnds says where the partitions end. It knows which ends may have moved, so a test of a large suite looks only at those.
+type logEnds struct {
+	// The ledger's mu guards these two. noted has a position for each partition, and is outdated unless the ledger has this version.
+	noted   immutable.Map
+	version int64
+
+	mu    sync.Mutex // guards moved; logs take it too
+	moved map[log.PartitionID]bool
+}
+
+// setMoved records whether the noted end of a partition may be wrong.
+func (e *logEnds) setMoved(id log.PartitionID, hasMoved bool) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if hasMoved {
+		e.moved[id] = true
+	} else {
+		delete(e.moved, id)
+	}
+}
 
 // FromNow returns a function that lets an expectation ignore the records that are stored by now. replica returns a
 // broker's log, or nil; only the log shows records that got no response. It is for minikafka's own packages.
@@ -13,40 +38,42 @@ func (l *Ledger) FromNow(replica func(broker int32, topic string, partition int3
 		return nil
 	}
 	start := expectationStart{at: time.Now()}
-	for _, id := range l.noteKnownEnds() {
-		l.findLog(id, replica)
+	for _, id := range l.movedEnds() {
+		l.noteEnd(id, replica)
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	start.ends = l.ends
+	start.ends = l.ends.noted
 	return func(x Expectation) Expectation {
 		x.start = start
 		return x
 	}
 }
 
-// noteKnownEnds notes the ends of untouched partitions, which still have the log that was found before. That saves each test
-// of a large suite thousands of lookups. It returns the other partitions.
-func (l *Ledger) noteKnownEnds() (others []log.PartitionID) {
+// movedEnds returns the partitions whose noted ends may be wrong.
+func (l *Ledger) movedEnds() []log.PartitionID {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	version := l.version()
-	for id, p := range l.partitions {
-		if p.leaderLog != nil && p.leaderLogAt == version+p.changes {
-			l.noteEnd(p, p.leader.Epoch, p.leaderLog)
-		} else {
-			others = append(others, id)
+	if version := l.version(); l.ends.version != version {
+		l.ends.version = version
+		for id := range l.partitions {
+			l.ends.setMoved(id, true)
 		}
 	}
-	return others
+	l.ends.mu.Lock()
+	defer l.ends.mu.Unlock()
+	ids := slices.Collect(maps.Keys(l.ends.moved))
+	l.ends.moved = maps.Collect(maps.All(l.ends.moved)) // A map that was large once stays slow.
+	return ids
 }
 
-// findLog remembers the log of a partition's leader, and notes its end.
-func (l *Ledger) findLog(id log.PartitionID, replica func(broker int32, topic string, partition int32) *log.Partition) {
+// noteEnd notes where a partition ends, and watches its leader's log. Without a log, the ledger's own knowledge counts.
+func (l *Ledger) noteEnd(id log.PartitionID, replica func(broker int32, topic string, partition int32) *log.Partition) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	p := l.partitions[id]
 	if p == nil {
+		l.ends.setMoved(id, false)
 		return
 	}
 	leader, version := p.leader, l.version()+p.changes
@@ -56,19 +83,13 @@ func (l *Ledger) findLog(id log.PartitionID, replica func(broker int32, topic st
 		found = replica(leader.Broker, leader.Topic, leader.ID.Partition) // It takes locks of the broker.
 		l.mu.Lock()
 	}
-	p.leaderLog = found
-	p.leaderLogAt = version
-	l.noteEnd(p, leader.Epoch, found)
-}
-
-// noteEnd notes where a partition ends. Without a log, the ledger's own knowledge counts. The caller holds mu.
-func (l *Ledger) noteEnd(p *partitionLedger, epoch int32, leaderLog *log.Partition) {
-	end := position{epoch, p.end}
-	if leaderLog != nil {
-		end.offset = leaderLog.LogEndOffset()
+	end := position{leader.Epoch, p.end}
+	l.ends.setMoved(id, found == nil || version != l.version()+p.changes)
+	if found != nil {
+		end.offset = found.WatchEnd(func() { l.ends.setMoved(id, true) })
 	}
 	if end != p.notedEnd {
 		p.notedEnd = end
-		l.ends = l.ends.With(endKey(p.id), end)
+		l.ends.noted = l.ends.noted.With(endKey(id), end)
 	}
 }

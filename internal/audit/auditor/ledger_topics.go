@@ -234,7 +234,8 @@ func (l *Ledger) free(p *partitionLedger) {
 	delete(l.partitions, p.id)
 	delete(l.inherited, p.id)
 	l.index.forget(p)
-	l.ends = l.ends.Without(endKey(p.id))
+	l.ends.noted = l.ends.noted.Without(endKey(p.id))
+	l.ends.setMoved(p.id, false)
 	for _, c := range l.clients {
 		delete(c.routes, p)
 		delete(c.failing, p)
