@@ -1,6 +1,7 @@
 package explore_test
 
 import (
+	"context"
 	"fmt"
 	"maps"
 	"os"
@@ -8,6 +9,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/minikafka/minikafka"
 )
@@ -44,6 +47,42 @@ func TestTwoExplorationsInOneTest(t *testing.T) {
 	}
 	if runs < 6 {
 		t.Errorf("got %d runs, want two without faults and one with an accident in each exploration", runs)
+	}
+}
+
+// TestThreeCalls explores a topic before and after the producer test. The last two calls have findings.
+func TestThreeCalls(t *testing.T) {
+	if os.Getenv(subjectEnv) == "" {
+		t.Skip("another test runs this one in a process of its own")
+	}
+	virtual := minikafka.Exploring(minikafka.ExploreOptions{VirtualTime: true})
+	minikafka.Explore(t, func(t *testing.T, c *minikafka.Cluster) { sendTwo(t, c, "bills") }, minikafka.Topic("bills", 1), virtual)
+	minikafka.TestProducer(t, "orders", func(c *minikafka.Cluster) (minikafka.Producer, error) {
+		client, err := kgo.NewClient(append([]kgo.Opt{kgo.SeedBrokers(c.Addrs()...), kgo.Dialer(c.DialContext)}, acks1...)...)
+		send := func(m minikafka.Message) {
+			m.Done(client.ProduceSync(context.Background(), &kgo.Record{Topic: "orders", Key: []byte(m.Key), Value: []byte(m.ID)}).FirstErr())
+		}
+		stop := func() error {
+			client.Close()
+			return nil
+		}
+		return minikafka.Producer{Send: send, Close: stop}, err
+	}, virtual)
+	minikafka.Explore(t, careless, minikafka.Topic("orders", 1), virtual)
+}
+
+func TestReplayLineChoosesARunOfALaterCall(t *testing.T) {
+	t.Parallel()
+	for _, pattern := range []string{
+		"^TestThreeCalls$/^single$/^crash-before-replication@2$",
+		"^TestThreeCalls$/^crash-before-replication@orders$/^0_1$",
+	} {
+		t.Run(pattern, func(t *testing.T) {
+			t.Parallel()
+			if out, passed := goTest(t, "any", pattern); passed || !strings.Contains(out, "Lost: ") || strings.Contains(out, "no run of this test") {
+				t.Errorf("passed: %v; want a loss, and no complaint about -run in:\n%s", passed, out)
+			}
+		})
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"runtime/debug"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing" //nolint:depguard // This package makes subtests.
 )
 
@@ -17,24 +18,43 @@ import (
 type Runs struct {
 	t       *testing.T
 	pattern string
+	*siblings
 	// begun has the names of the runs that go test has chosen.
 	begun sync.Map
 }
 
-// taken has each subtest of the running tests. A test may make several explorations, whose runs have the same names.
-var taken sync.Map
-
-type subtest struct {
-	parent *testing.T
-	name   string
+// siblings is what the explorations of one test share. Their runs may have the same names, and -run may choose a run of any.
+type siblings struct {
+	taken     sync.Map // the names of all subtests
+	hasChosen atomic.Bool
 }
 
+// siblingsByTest has an entry for each running test that explores.
+var siblingsByTest sync.Map
+
 // NewRuns returns the runs of a test. pattern is the value of -run.
-func NewRuns(t *testing.T, pattern string) *Runs { return &Runs{t: t, pattern: pattern} }
+func NewRuns(t *testing.T, pattern string) *Runs {
+	shared, isKnown := siblingsByTest.LoadOrStore(t, &siblings{})
+	if !isKnown {
+		t.Cleanup(func() { siblingsByTest.Delete(t) })
+	}
+	return &Runs{t: t, pattern: pattern, siblings: shared.(*siblings)}
+}
+
+// RequireChoice fails the test at its end, unless go test has chosen a run of one of its explorations by then.
+func (r *Runs) RequireChoice(failure string) {
+	r.t.Helper()
+	r.t.Cleanup(func() {
+		r.t.Helper()
+		if !r.hasChosen.Load() {
+			r.t.Error(failure)
+		}
+	})
+}
 
 // Has reports whether the test has a run with some name, also from an earlier exploration.
 func (r *Runs) Has(name string) bool {
-	_, isTaken := taken.Load(subtest{r.t, spell(name)})
+	_, isTaken := r.taken.Load(spell(name))
 	return isTaken
 }
 
@@ -47,6 +67,7 @@ func (r *Runs) Run(name, variant string, test func(*testing.T)) {
 	}
 	r.t.Run(r.unique(r.asNamed(spell(name+variant))), func(t *testing.T) {
 		r.begun.Store(name, true)
+		r.hasChosen.Store(true)
 		test(t)
 	})
 }
@@ -62,13 +83,12 @@ func spell(name string) string { return strings.ReplaceAll(name, "#", "_") }
 // unique numbers a name that is taken. Otherwise go test would do that, as in name#01. The number is a level of its own, so
 // that -run chooses the subtest together with its namesake.
 func (r *Runs) unique(name string) string {
-	free := subtest{r.t, name}
+	free := name
 	for n := 2; ; n++ {
-		if _, isTaken := taken.LoadOrStore(free, true); !isTaken {
-			r.t.Cleanup(func() { taken.Delete(free) })
-			return free.name
+		if _, isTaken := r.taken.LoadOrStore(free, true); !isTaken {
+			return free
 		}
-		free.name = fmt.Sprint(name, "/", n)
+		free = fmt.Sprint(name, "/", n)
 	}
 }
 
