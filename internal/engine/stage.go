@@ -14,8 +14,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka/internal/audit/auditor"
+	"github.com/minikafka/minikafka/internal/base/lists"
 	"github.com/minikafka/minikafka/internal/base/notify"
 	"github.com/minikafka/minikafka/server/audit"
+	"github.com/minikafka/minikafka/server/cluster"
 	"github.com/minikafka/minikafka/server/faults"
 )
 
@@ -99,18 +101,27 @@ func (s *Stage) MinISR(topic string) int {
 }
 
 // SpareInput calls produce. In an explored test, the input takes turns with the run's accident, so that it meets no fault.
-func (s *Stage) SpareInput(produce func() (int64, error), waitHealthy func() error) (offset int64, err error) {
+func (s *Stage) SpareInput(c cluster.Cluster, topic string, partition int32, produce func() (int64, error)) (offset int64, err error) {
 	if !s.Repeated.Load() {
 		return produce()
 	}
 	s.Input <- struct{}{}
 	defer func() { <-s.Input }()
-	offset, err = produce()
-	// The repair waits only for the ISR of the partition that the accident has hit.
-	if errors.Is(err, kerr.NotEnoughReplicas) && waitHealthy() == nil {
-		return produce()
-	}
+	// The repair waits only for the ISR of the partition that the accident has hit. After a timeout, err says what is wrong.
+	_ = s.Wait("enough replicas", func() bool {
+		offset, err = produce()
+		return !errors.Is(err, kerr.NotEnoughReplicas) || tooFewRun(c, topic, partition)
+	})
 	return offset, err
+}
+
+// tooFewRun reports whether the running replicas of a partition are too few for acks=all, even when all of them have caught up.
+func tooFewRun(c cluster.Cluster, topic string, partition int32) bool {
+	p, err := c.Partition(topic, partition)
+	isRunning := func(broker cluster.Node) bool {
+		return slices.Contains(p.Replicas, broker.ID()) && broker.State() == cluster.Running
+	}
+	return err == nil && len(lists.Filter(c.Brokers(), isRunning)) < p.MinISR
 }
 
 // HasEnded reports whether the cluster is closed.

@@ -297,12 +297,17 @@ func lateInput(_ *testing.T, c *minikafka.Cluster) {
 	c.Produce("audits", 0, minikafka.Values("second")...)
 }
 
-// refusedInput stops two brokers, and expects the topic audits to refuse a record.
+// refusedInput stops two brokers, and expects the topic audits to refuse a record at once. Another topic has no leader meanwhile.
 func refusedInput(t *testing.T, c *minikafka.Cluster) {
+	c.CreateTopic("lonely", 1, minikafka.Replicas(0, 2))
 	c.Broker(1).Shutdown()
 	c.Broker(2).Shutdown()
+	began := time.Now()
 	if _, err := c.Unchecked().Produce("audits", 0, minikafka.Values("refused")...); !errors.Is(err, kerr.NotEnoughReplicas) {
 		t.Errorf("got %v, want NOT_ENOUGH_REPLICAS", err)
+	}
+	if took := time.Since(began); took > time.Second {
+		t.Errorf("the refusal took %v of virtual time", took)
 	}
 	c.Broker(1).Restart()
 	c.Broker(2).Restart()

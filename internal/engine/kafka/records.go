@@ -18,7 +18,7 @@ import (
 
 // Produce implements [cluster.Cluster].
 func (c *Cluster) Produce(topic string, partition int32, records ...cluster.Record) (int64, error) {
-	return c.Stage().SpareInput(func() (int64, error) { return c.produceOnLeader(topic, partition, records) }, c.WaitHealthy)
+	return c.Stage().SpareInput(c, topic, partition, func() (int64, error) { return c.produceOnLeader(topic, partition, records) })
 }
 
 func (c *Cluster) produceOnLeader(topic string, partition int32, records []cluster.Record) (int64, error) {

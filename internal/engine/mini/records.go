@@ -17,7 +17,7 @@ import (
 
 // Produce implements [cluster.Cluster].
 func (c *Cluster) Produce(topic string, partition int32, records ...cluster.Record) (int64, error) {
-	return c.stage.SpareInput(func() (int64, error) { return c.produceOnLeader(topic, partition, records) }, c.WaitHealthy)
+	return c.stage.SpareInput(c, topic, partition, func() (int64, error) { return c.produceOnLeader(topic, partition, records) })
 }
 
 func (c *Cluster) produceOnLeader(topic string, partition int32, records []cluster.Record) (int64, error) {
