@@ -105,12 +105,15 @@ func (s *Stage) SpareInput(c cluster.Cluster, topic string, partition int32, pro
 	if !s.Repeated.Load() {
 		return produce()
 	}
-	s.Input <- struct{}{}
-	defer func() { <-s.Input }()
+	isUnderWay := func(a Accident) bool { return a.Undecided() != nil && !a.Over() }
 	// The repair waits only for the ISR of the partition that the accident has hit. After a timeout, err says what is wrong.
 	_ = s.Wait("enough replicas", func() bool {
-		offset, err = produce()
-		return !errors.Is(err, kerr.NotEnoughReplicas) || tooFewRun(c, topic, partition)
+		s.Input <- struct{}{}
+		defer func() { <-s.Input }()
+		if offset, err = produce(); !errors.Is(err, kerr.NotEnoughReplicas) {
+			return true
+		}
+		return tooFewRun(c, topic, partition) && !slices.ContainsFunc(s.Accidents(), isUnderWay)
 	})
 	return offset, err
 }

@@ -266,6 +266,20 @@ var consumerSubjects = map[string]subject{
 		options: ofConsumer(minikafka.ExploreOptions{Also: []string{"too-few-replicas", "no-leader", "pause", "crash-before-write", "all-brokers-down"}}),
 		passes:  true, want: "too-few-replicas@OffsetFetch", test: feedsAllTheTime,
 	},
+	"input for a consumer that begins at the end": {
+		options: uncleanElections, passes: true, want: "unclean-election@JoinGroup", test: feedsAfterTheFirstFetch,
+	},
+	"input that needs each replica": {
+		options: uncleanElections, passes: true, want: "unclean-election@JoinGroup",
+		test: func(t *testing.T, c *minikafka.Cluster) {
+			c.SetTopicConfig("orders", "min.insync.replicas", "3")
+			feedsAllTheTime(t, c)
+		},
+	},
+	"input for a topic with one replica": {
+		options: uncleanElections, passes: true, want: "unclean-election@JoinGroup",
+		test: feedsEachBroker,
+	},
 	"input while replicas catch up": {options: withAudits, passes: true, want: survives, test: inTurn(inAccident(lateInput), books{idempotent: true}.test)},
 	"input that is meant to be refused": {
 		options: withAudits, passes: true, want: survives, test: inTurn(inAccident(refusedInput), books{idempotent: true}.test),
@@ -274,6 +288,35 @@ var consumerSubjects = map[string]subject{
 		options: ofConsumer(minikafka.ExploreOptions{Strict: true, Also: []string{"crash-before-write"}}), passes: true, want: "crash-before-write@OffsetFetch",
 		test: inTurn(feedsAllTheTime, func(t *testing.T, c *minikafka.Cluster) { c.CreateTopic("bills", 1); sendTwo(t, c, "bills") }),
 	},
+}
+
+var uncleanElections = ofConsumer(minikafka.ExploreOptions{Also: []string{"unclean-election"}, Skip: []string{"redelivery"}})
+
+// feedsAfterTheFirstFetch writes the input when its consumer, which begins at the end, is ready for it.
+func feedsAfterTheFirstFetch(t *testing.T, c *minikafka.Cluster) {
+	fetch := c.Fault(minikafka.Fault{APIs: []string{"Fetch"}, Effect: minikafka.Observe})
+	reader := books{idempotent: true, handle: noCommit, options: []kgo.Opt{kgo.ConsumeResetOffset(kgo.NewOffset().AtEnd())}}
+	beside(reader.read, func(t *testing.T, c *minikafka.Cluster) {
+		fetch.Wait(1)
+		began := time.Now()
+		inBatches(t, c)
+		if took := time.Since(began); took > time.Second { // The consumer may have lost its session by then, and its position.
+			t.Errorf("the input has waited for %v of virtual time", took)
+		}
+	})(t, c)
+}
+
+// feedsEachBroker writes to partitions with one replica while a consumer starts.
+func feedsEachBroker(t *testing.T, c *minikafka.Cluster) {
+	c.CreateTopic("payments", 3, minikafka.ReplicationFactor(1))
+	inBatches(t, c)
+	var consumer sync.WaitGroup
+	defer consumer.Wait()
+	consumer.Go(func() { books{idempotent: true, handle: noCommit}.read(t, c) })
+	for i := range int32(60) {
+		c.Produce("payments", i%3, minikafka.Values("10 EUR")...)
+		time.Sleep(10 * time.Millisecond)
+	}
 }
 
 var withAudits = ofConsumer(minikafka.ExploreOptions{Ignore: []string{"audits"}}, minikafka.Topic("audits", 1))
