@@ -84,19 +84,22 @@ func (ns *nodeSet) activeController() *Node {
 
 // quorum reports whether a majority of the controllers is up and can exchange
 // messages.
-func (ns *nodeSet) quorum() bool {
-	for _, a := range ns.controllers {
-		n := 0
-		for _, b := range ns.controllers {
-			if a.up() && b.up() && (a == b || ns.linked(a.name, b.name)) {
-				n++
-			}
-		}
-		if 2*n > len(ns.controllers) {
-			return true
+func (ns *nodeSet) quorum() bool { return slices.ContainsFunc(ns.controllers, ns.hasMajority) }
+
+func (ns *nodeSet) hasMajority(a *Node) bool {
+	n := 0
+	for _, b := range ns.controllers {
+		if a.up() && b.up() && (a == b || ns.linked(a.name, b.name)) {
+			n++
 		}
 	}
-	return false
+	return 2*n > len(ns.controllers)
+}
+
+// isElectable reports whether a broker is up, and can reach a controller that is active or can become so.
+func (ns *nodeSet) isElectable(broker int32) bool {
+	canElect := func(n *Node) bool { return ns.linked(fabric.Broker(broker), n.name) && ns.hasMajority(n) }
+	return ns.isUp(broker) && slices.ContainsFunc(ns.controllers, canElect)
 }
 
 // reachesController reports whether there is an active controller with which the

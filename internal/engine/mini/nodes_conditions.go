@@ -78,7 +78,7 @@ func (ns *nodeSet) knows(topic string, partition int32, p *election.Partition, i
 // electionOver reports whether a partition has a leader that serves clients, or no replica that could become one.
 func (ns *nodeSet) electionOver(topic string, n int32, p *election.Partition) bool {
 	_, r := ns.leading(topic, n)
-	mayLead := func(broker int32) bool { return ns.isUp(broker) && !ns.isOffline(broker, topic, n) }
+	mayLead := func(broker int32) bool { return ns.isElectable(broker) && !ns.isOffline(broker, topic, n) }
 	return r != nil || !slices.ContainsFunc(slices.Concat(p.ISR, p.ELR), mayLead)
 }
 

@@ -9,20 +9,20 @@ import (
 // electedState is a state of the cluster in which [nodeSet.electionOver] was true for all partitions.
 type electedState struct {
 	image   *election.Image
-	brokers []*liveBroker // those that were up
+	brokers []*liveBroker // those that could be elected
 }
 
 func (ns *nodeSet) stateNow() *electedState {
 	s := &electedState{image: ns.image()}
 	for n, life := range ns.runningBrokers {
-		if !n.isPaused() {
+		if ns.isElectable(n.ID()) {
 			s.brokers = append(s.brokers, life)
 		}
 	}
 	return s
 }
 
-// allElectionsOver returns the condition that no partition awaits a leader. While the same brokers are up, it looks only at the
+// allElectionsOver returns the condition that no partition awaits a leader. While the same brokers can be elected, it looks only at the
 // topics whose metadata have changed since it was last true.
 func (ns *nodeSet) allElectionsOver() func() bool {
 	all := ns.everyPartition(ns.electionOver)
@@ -32,7 +32,7 @@ func (ns *nodeSet) allElectionsOver() func() bool {
 		if now.image == nil {
 			return false
 		}
-		// A crash, a restart or a pause can leave a partition without a leader before any metadata change.
+		// A crash, a restart, a pause or a repaired link can leave a partition without a leader before any metadata change.
 		sameBrokers := last != nil && slices.Equal(last.brokers, now.brokers)
 		stillOver := sameBrokers && ns.newElectionsOver(last.image, now.image)
 		if !stillOver && !all() {
