@@ -163,3 +163,19 @@ func TestSplitBehindProxy(t *testing.T) {
 		t.Errorf("the proxy says that %v leads, which is cut off", got)
 	}
 }
+
+// The proxy reads a replica as Kafka does when it moves one to another log directory.
+func TestRecordsOfAReplicaBehindProxyPassTheHighWatermark(t *testing.T) {
+	t.Parallel()
+	c := minikafka.Start(t, minikafka.Brokers(3), minikafka.Topic("orders", 1), minikafka.Config("replica.lag.time.max.ms", "600000"))
+	p := minikafka.Connect(t, c.Addrs()...)
+	leader, followers := c.Leader("orders", 0), c.Followers("orders", 0)
+	c.Cut(leader, followers[0])
+	leader.Produce("orders", 0, minikafka.Values("a book")...)
+	for _, n := range []*minikafka.Node{leader, followers[1]} {
+		c.Wait("the record", func() bool { return len(n.Records("orders", 0)) == 1 })
+		if got := p.Broker(n.ID()).Records("orders", 0); len(got) != 1 {
+			t.Errorf("%v has %v, want the record that is not committed yet", n, got)
+		}
+	}
+}

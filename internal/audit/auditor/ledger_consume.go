@@ -33,9 +33,10 @@ func (l *Ledger) fetched(x *Exchange, q *kmsg.FetchRequest) {
 	}
 }
 
-// fromReplica reports whether a follower has sent a request. It may read beyond the high watermark.
+// fromReplica reports whether a request is that of a replica. It may read beyond the high watermark.
 func fromReplica(q *kmsg.FetchRequest) bool {
-	return q.ReplicaID >= 0 || (q.Version >= 15 && q.ReplicaState.ID >= 0)
+	isReplica := func(id int32) bool { return id >= 0 || id == fetched.Moving }
+	return isReplica(q.ReplicaID) || (q.Version >= 15 && isReplica(q.ReplicaState.ID))
 }
 
 // find is [Ledger.edit] for a partition that has had a leader, by the topic's name or its id.

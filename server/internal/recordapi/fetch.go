@@ -10,6 +10,7 @@ import (
 
 	"github.com/minikafka/minikafka/election"
 	"github.com/minikafka/minikafka/internal/base/durations"
+	"github.com/minikafka/minikafka/internal/base/fetched"
 	"github.com/minikafka/minikafka/internal/base/notify"
 	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/replication"
@@ -84,12 +85,14 @@ func newFetching(r *broker.Request, q *kmsg.FetchRequest) *fetching {
 	switch {
 	case f.replica >= 0:
 		f.isolation, f.onlyLeader = replication.ReadLogEnd, true
+	case f.replica == fetched.Moving:
+		f.isolation = replication.ReadLogEnd
 	case q.IsolationLevel == 1:
 		f.isolation = replication.ReadCommitted
 	}
 	if f.replica < 0 {
 		f.maxBytes = min(f.maxBytes, int(r.Broker.Settings.FetchMaxBytes))
-		f.onlyLeader = q.Version < 11
+		f.onlyLeader = q.Version < 11 && f.replica != fetched.Moving
 	}
 	f.minBytes = min(int(q.MinBytes), f.maxBytes)
 	f.rackAware = f.mayPrefer()
