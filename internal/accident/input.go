@@ -1,6 +1,8 @@
 package accident
 
 import (
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -31,11 +33,20 @@ func (s *scene) resumeInput() {
 }
 
 // admitInput lets input pass while a consumer goes on after its response. If the input came only after the outage, a consumer
-// that begins at the end could rejoin its group behind it. Where the accident holds up records, the input keeps waiting.
+// that begins at the end could rejoin its group behind it. Where the accident holds up records, or could lose
+// them, the input keeps waiting.
 func (s *scene) admitInput() (end func()) {
-	if s.request.Body.Key() == kmsg.Produce.Int16() || !s.stage.OwnBrokers {
+	if s.request.Body.Key() == kmsg.Produce.Int16() || !s.stage.OwnBrokers || s.mayElectStaleReplica() {
 		return func() {}
 	}
 	s.resumeInput()
 	return func() { s.holdInput(time.After(inputWithin)) }
+}
+
+// mayElectStaleReplica reports whether a broker that the accident has stopped could come back as a leader without the input.
+func (s *scene) mayElectStaleReplica() bool {
+	return len(s.stopped) > 0 && slices.ContainsFunc(s.cluster.Topics(), func(topic string) bool {
+		configs, _ := s.stage.TopicConfigs(topic)
+		return strings.EqualFold(configs["unclean.leader.election.enable"], "true")
+	})
 }

@@ -276,6 +276,10 @@ var consumerSubjects = map[string]subject{
 			feedsAllTheTime(t, c)
 		},
 	},
+	"input for a topic that allows unclean elections": {
+		options: uncleanElections, passes: true, want: "unclean-election@JoinGroup",
+		test: feedsUncleanTopic,
+	},
 	"input for a topic with one replica": {
 		options: uncleanElections, passes: true, want: "unclean-election@JoinGroup",
 		test: feedsEachBroker,
@@ -316,6 +320,23 @@ func feedsEachBroker(t *testing.T, c *minikafka.Cluster) {
 	for i := range int32(60) {
 		c.Produce("payments", i%3, minikafka.Values("10 EUR")...)
 		time.Sleep(10 * time.Millisecond)
+	}
+}
+
+// feedsUncleanTopic writes to a topic that allows unclean elections while a consumer starts, and must find all records there.
+func feedsUncleanTopic(t *testing.T, c *minikafka.Cluster) {
+	const payments = 60
+	c.CreateTopic("payments", 1, minikafka.TopicConfig("unclean.leader.election.enable", "true"))
+	inBatches(t, c)
+	var consumer sync.WaitGroup
+	consumer.Go(func() { books{idempotent: true, handle: noCommit}.read(t, c) })
+	for range payments {
+		c.Produce("payments", 0, minikafka.Values("10 EUR")...)
+		time.Sleep(10 * time.Millisecond)
+	}
+	consumer.Wait()
+	if got := len(c.Records("payments")); got != payments {
+		t.Errorf("%d of %d payments are left", got, payments)
 	}
 }
 
