@@ -35,7 +35,7 @@ func TestImage(t *testing.T) {
 		t.Run("user "+user, func(t *testing.T) {
 			volume := tool.volume(t)
 
-			c := start(t, tool, user, volume)
+			c := start(t, tool, user, volume, "--fresh")
 			if len(c.brokers) != len(ports) {
 				t.Errorf("the brokers are %v, but the declared ports %v", c.brokers, ports)
 			}
@@ -49,7 +49,7 @@ func TestImage(t *testing.T) {
 			}
 			c.stop()
 
-			c = start(t, tool, user, volume, "--data-dir=/data", "--broker-ids=4,7") // The next start finds these.
+			c = start(t, tool, user, volume, "--broker-ids=4,7") // The next start finds these in the volume.
 			c.produce("a book")
 			c.stop()
 
