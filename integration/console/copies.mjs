@@ -43,9 +43,9 @@ test('the copies have a write that has failed, and its repetition', async t => {
   await ui.press('Write')
   await ui.see('dialog .problem', /./)
   await ui.submit()
-  await ui.see('.finding.bad')
-  const kind = (await ui.page.locator('.finding.bad h3').first().innerText()).split(/\s/)[2]
-  await expectFailure(ui, new RegExp(kind, 'i'))
+  await ui.press('Audit now')
+  await ui.see('.finding.bad', /duplicated/)
+  await expectFailure(ui, /duplicated/i)
 })
 
 test('the copies have a loss after "Forget the clicks" that has the cause of an earlier one', async t => {

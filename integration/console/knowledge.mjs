@@ -60,11 +60,11 @@ test('a log that cannot be read is unknown, and makes no record "only here"', as
 })
 
 test('an audit that is paused or waits is not green, and says why', async t => {
-  const cluster = await start(t, 'serve', ...orders), ui = await open(t, cluster.url)
+  const cluster = await start(t, 'serve', ...orders, '--set=broker.session.timeout.ms=60000'), ui = await open(t, cluster.url)
   /** @type {[string[], string[], RegExp][]} */
   const obstacles = [
     [['disk 2 fail-read=50'], ['disk 2'], /paused.*failing read of broker 2/],
-    [['pause controller', 'crash 0'], ['resume controller', 'restart 0'], /taking long.*need a controller/],
+    [['pause orders/0'], ['resume orders/0'], /taking long.*waits for elections/],
     [['crash 0 1 2 controller'], ['restart controller 0 1 2'], /paused until a node is back/],
   ]
   for (const [causes, cures, reason] of obstacles) {

@@ -38,7 +38,7 @@ export function doubt() {
   const reader = failingReader()
   if (reader) return `The audit is paused, because it could use up the failing read of broker ${reader.id}. "Audit now" takes that risk.`
   if (loops.audit.error) return `The audit has failed: ${explain(loops.audit.error)}`
-  if (loops.audit.isLate) return 'The audit is taking long. It waits for elections, which need a controller, and for accidents.'
+  if (loops.audit.isLate) return 'The audit is taking long. It waits for elections and for accidents.'
   return state.eventful || troubleMs > beganMs ? 'The cluster has changed, and the next audit is due.' : ''
 }
 
