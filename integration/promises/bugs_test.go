@@ -62,10 +62,10 @@ var bugs = []bug{
 	},
 	{
 		"swap two batches", "replication/raft_store.go",
-		"	r.writing.lock()\n	err := r.appendAndFlush(entries, s.leading)",
+		"	r.writing.Acquire()\n	err := r.appendAndFlush(entries, s.leading)",
 		"	if n := len(entries); BUG && s.leading && n > 1 && entries[n-2].Kind == log.KindBatch {\n" +
 			"		entries[n-1].Data, entries[n-2].Data = entries[n-2].Data, entries[n-1].Data\n	}\n" +
-			"	r.writing.lock()\n	err := r.appendAndFlush(entries, s.leading)",
+			"	r.writing.Acquire()\n	err := r.appendAndFlush(entries, s.leading)",
 	},
 	{
 		"change a byte of a record", "log/append.go",

@@ -27,16 +27,13 @@ type chaosRunner struct {
 	ctx     context.Context // ends with the chaos
 	members map[int32]*Node // the brokers at the start of the chaos
 
-	brokers, controllers, links semaphore
-	each                        map[int32]semaphore // allows one fault per broker
+	brokers, controllers, links notify.Semaphore
+	each                        map[int32]notify.Semaphore // allows one fault per broker
 	running                     sync.WaitGroup
 
 	mu   sync.Mutex // guards errs until done is closed
 	errs []error
 }
-
-// semaphore limits how many things happen at the same time, such as faults of nodes or links.
-type semaphore chan struct{}
 
 // Chaos implements [cluster.Cluster].
 func (c *Cluster) Chaos(seed uint64, o cluster.ChaosOptions) (*cluster.ChaosRun, error) {
@@ -59,10 +56,10 @@ func newChaosRunner(c *Cluster, seed uint64, o cluster.ChaosOptions) *chaosRunne
 	r := &chaosRunner{
 		cluster:     c,
 		members:     map[int32]*Node{},
-		brokers:     make(semaphore, o.AtOnce),
-		controllers: make(semaphore, 1),
-		links:       make(semaphore, 1),
-		each:        map[int32]semaphore{},
+		brokers:     make(notify.Semaphore, o.AtOnce),
+		controllers: make(notify.Semaphore, 1),
+		links:       make(notify.Semaphore, 1),
+		each:        map[int32]notify.Semaphore{},
 		seed:        seed,
 		opts:        o,
 		steps:       schedule(seed, o, nodeIDs(brokers), nodeIDs(c.nodes.controllers)),
@@ -70,7 +67,7 @@ func newChaosRunner(c *Cluster, seed uint64, o cluster.ChaosOptions) *chaosRunne
 	}
 	for _, n := range brokers {
 		r.members[n.ID()] = n
-		r.each[n.ID()] = make(semaphore, 1)
+		r.each[n.ID()] = make(notify.Semaphore, 1)
 	}
 	return r
 }
@@ -137,17 +134,15 @@ func (r *chaosRunner) until(at time.Time) bool {
 // false if the chaos ends first: no step needs a slot after that.
 func (r *chaosRunner) take(s cluster.ChaosStep) bool {
 	for _, sem := range r.slots(s) {
-		select {
-		case sem <- struct{}{}:
-		case <-r.ctx.Done():
+		if !sem.AcquireWithin(r.ctx) {
 			return false
 		}
 	}
 	return true
 }
 
-func (r *chaosRunner) slots(s cluster.ChaosStep) []semaphore {
-	slots := lists.Map(brokersOfStep(s), func(id int32) semaphore { return r.each[id] })
+func (r *chaosRunner) slots(s cluster.ChaosStep) []notify.Semaphore {
+	slots := lists.Map(brokersOfStep(s), func(id int32) notify.Semaphore { return r.each[id] })
 	if len(slots) > 0 {
 		slots = append(slots, r.brokers)
 	}
@@ -212,7 +207,7 @@ func (r *chaosRunner) recover(s cluster.ChaosStep) (again bool, err error) {
 // finish frees the slots of a step, and keeps its error.
 func (r *chaosRunner) finish(s cluster.ChaosStep, err error) {
 	for _, sem := range r.slots(s) {
-		<-sem
+		sem.Release()
 	}
 	if err == nil || errors.Is(err, cluster.ErrClosed) || r.lacksBroker(s) {
 		return

@@ -22,8 +22,8 @@ func (c *Cluster) AddBroker() (cluster.Node, error) { return c.AddBrokerAt(-1, "
 // AddBrokerAt is AddBroker with an id, unless that is negative, and with the host:port
 // of the first listener, unless that is "".
 func (c *Cluster) AddBrokerAt(id int32, listen string) (cluster.Node, error) {
-	c.membership <- struct{}{}
-	defer func() { <-c.membership }()
+	c.membership.Acquire()
+	defer c.membership.Release()
 	if c.nodes.broker(id) != nil {
 		return nil, fmt.Errorf("%w: duplicate broker id %d", cluster.ErrArgument, id)
 	}
@@ -88,8 +88,8 @@ func laterPort(address string, step int) string {
 
 // RemoveBroker implements [cluster.Cluster].
 func (c *Cluster) RemoveBroker(id int32) error {
-	c.membership <- struct{}{}
-	defer func() { <-c.membership }()
+	c.membership.Acquire()
+	defer c.membership.Release()
 	n, err := c.needBroker(id)
 	if err != nil {
 		return err
