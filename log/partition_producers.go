@@ -37,13 +37,6 @@ func (p *Partition) InTransaction(producerID int64, epoch int16) bool {
 	return p.producers.InTransaction(producerID, epoch)
 }
 
-// MarkerWritten is [Producers.MarkerWritten] of the stored state.
-func (p *Partition) MarkerWritten(producerID int64, epoch int16) (bool, error) {
-	p.mu.RLock()
-	defer p.mu.RUnlock()
-	return p.producers.MarkerWritten(producerID, epoch)
-}
-
 // CloneProducer copies the stored state of one producer.
 func (p *Partition) CloneProducer(id int64) *Producers {
 	p.mu.RLock()

@@ -101,8 +101,7 @@ func (c referenceCluster) Do(verb Verb, node int32) error {
 	case HoldReplication:
 		return c.cut(node, c.others(node))
 	case Rejoin:
-		c.Mend()
-		return nil
+		return c.rejoin()
 	case FailDisk:
 		return c.FailDisk(node)
 	case MendDisk:
@@ -117,6 +116,14 @@ func (c referenceCluster) Do(verb Verb, node int32) error {
 // others are the brokers but this one.
 func (c referenceCluster) others(node int32) []int32 {
 	return slices.DeleteFunc(c.Brokers(), func(id int32) bool { return id == node })
+}
+
+// rejoin restores all links.
+func (c referenceCluster) rejoin() (err error) {
+	for link := range c.Links() {
+		err = errors.Join(err, c.Set(link, processes.Quality{}))
+	}
+	return err
 }
 
 // cut breaks the links between a node and others, both ways.

@@ -57,7 +57,7 @@ var formerBugs = []bug{
 	if q := r.producers[producerID]; BUG && q != nil {
 		return q.state.MarkerWritten(producerID, epoch)
 	}
-	return r.log.MarkerWritten(producerID, epoch)
+	return r.log.CloneProducer(producerID).MarkerWritten(producerID, epoch)
 }
 
 func (r *Replica) unverifyLocked(`,

@@ -220,7 +220,8 @@ func TestShareOffsetsOfAGroup(t *testing.T) {
 	r.apply(o)
 	o, _ = r.shard.ShareOffsetsDeleted(testGroup, []log.TopicID{topicID("t")})
 	r.apply(o)
-	if list, _ := r.shard.SharePartitions(testGroup, timeline.Latest); len(list) != 0 {
+	states := r.shareGroup().states.At(timeline.Latest)
+	if list := slices.Concat(states.initialized.list(), states.initializing.list()); len(list) != 0 {
 		t.Fatalf("left: %v", list)
 	}
 	r.checkReplay()

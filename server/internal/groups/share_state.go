@@ -96,19 +96,8 @@ func (s *Shard) SharesInitialized(group string, done, failed []SharePartition) (
 	})
 }
 
-// SharePartitions are the partitions that the share coordinator keeps for a group as of
-// an offset of the shard's log; GROUP_ID_NOT_FOUND.
-func (s *Shard) SharePartitions(group string, asOf int64) ([]SharePartition, error) {
-	g, err := s.modern(group, share, asOf)
-	if err != nil {
-		return nil, err
-	}
-	states := g.states.At(asOf)
-	return append(states.initialized.list(), states.initializing.list()...), nil
-}
-
-// InitializedShares are the initialized SharePartitions, and none for a group that is not
-// a share group (initializedShareGroupPartitions).
+// InitializedShares are the partitions that the share coordinator has initialized for a group, as of an offset of the
+// shard's log. There are none for a group that is not a share group (initializedShareGroupPartitions).
 func (s *Shard) InitializedShares(group string, asOf int64) []SharePartition {
 	g, err := s.modern(group, share, asOf)
 	if err != nil {

@@ -251,36 +251,6 @@ func (c *Cluster) Log(id int32) string {
 	return n.tail()
 }
 
-// FailDisk takes a node's data away: files that are open still work, and no other can be opened or created. A partition that
-// needs a new segment fails, and with its only log directory the node ends, as it does when it next writes a checkpoint.
-func (c *Cluster) FailDisk(id int32) error {
-	n, err := c.node(id)
-	if err != nil {
-		return err
-	}
-	if err := os.Rename(n.file("data"), n.file("lost")); err != nil {
-		return fmt.Errorf("processes: %w", err)
-	}
-	return os.WriteFile(n.file("data"), nil, 0o644)
-}
-
-// MendDisk waits until the node has ended for its lack of data, and gives it back.
-func (c *Cluster) MendDisk(ctx context.Context, id int32) error {
-	n, err := c.node(id)
-	if err != nil {
-		return err
-	}
-	select {
-	case <-n.ended():
-	case <-ctx.Done():
-		return fmt.Errorf("processes: node %d continues without its disk: %w", id, ctx.Err())
-	}
-	if err := os.Remove(n.file("data")); err != nil {
-		return fmt.Errorf("processes: %w", err)
-	}
-	return os.Rename(n.file("lost"), n.file("data"))
-}
-
 // Close kills all nodes. Their files stay.
 func (c *Cluster) Close() error {
 	var err error

@@ -57,9 +57,6 @@ func (c *Cluster) Set(l Link, q Quality) error {
 	return nil
 }
 
-// Mend makes all links good.
-func (c *Cluster) Mend() { c.links.mend() }
-
 // Links are the links that are not good.
 func (c *Cluster) Links() map[Link]Quality { return c.links.bad() }
 
@@ -123,12 +120,6 @@ func (s *switchboard) set(l Link, q Quality) {
 			c.close()
 		}
 	}
-}
-
-func (s *switchboard) mend() {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	clear(s.quality)
 }
 
 func (s *switchboard) bad() map[Link]Quality {
