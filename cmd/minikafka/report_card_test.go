@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -58,7 +59,7 @@ func TestReportCardFindsALoss(t *testing.T) {
 	if !named || row.Verdict != "1 lost" || !strings.HasPrefix(row.Cause, "Lost: 20 (orders/2).") || !strings.HasPrefix(row.Replay, replay) {
 		t.Errorf("the row is %+v", row)
 	}
-	if text, _ := os.ReadFile(file); !strings.Contains(string(text), `tests="1" failures="1" errors="0"`) {
+	if text, _ := os.ReadFile(file); !regexp.MustCompile(`(?s)tests="1" failures="1" errors="0".*: the same command, with --only all-brokers-down<`).Match(text) {
 		t.Errorf("the file of --junit is\n%s", text)
 	}
 	if code, _, stderr := p.run("report-card", "--junit", file, "--", "no-such-adapter"); code != exitNotFound {

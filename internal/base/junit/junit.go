@@ -3,6 +3,7 @@
 package junit
 
 import (
+	"cmp"
 	"encoding/xml"
 	"io"
 	"strconv"
@@ -49,10 +50,19 @@ type Message struct {
 // Seconds formats a duration for a suite or a case.
 func Seconds(d time.Duration) string { return strconv.FormatFloat(d.Seconds(), 'f', 3, 64) }
 
-// Write counts the cases, and writes the suite.
-func (s Suite) Write(w io.Writer) error {
+// Write counts the cases, and writes the suite. It replaces each of their texts with the result of redact.
+func (s Suite) Write(w io.Writer, redact func(string) string) error {
 	s.Tests = len(s.Cases)
-	for _, c := range s.Cases {
+	for i, p := range s.Properties {
+		s.Properties[i].Value = redact(p.Value)
+	}
+	for i, c := range s.Cases {
+		s.Cases[i].Name = redact(c.Name)
+		s.Cases[i].Output = redact(c.Output)
+		if m := cmp.Or(c.Failure, c.Error, c.Skipped); m != nil {
+			m.Message = redact(m.Message)
+			m.Text = redact(m.Text)
+		}
 		switch {
 		case c.Failure != nil:
 			s.Failures++

@@ -101,8 +101,8 @@ func indented(text string) string {
 	return strings.ReplaceAll("\n"+escape.Lines(text), "\n", "\n    ")
 }
 
-// JUnit writes the card as JUnit's XML, with a test case for each row.
-func (c *Card) JUnit(w io.Writer) error {
+// JUnit writes the card as JUnit's XML, with a test case for each row. Each text passes through redact.
+func (c *Card) JUnit(w io.Writer, redact func(string) string) error {
 	suite := junit.Suite{Name: "minikafka report-card", Seconds: junit.Seconds(c.Took)}
 	suite.Properties = []junit.Property{{Name: "summary", Value: c.summary()}}
 	results := slices.Clone(c.Rows)
@@ -126,5 +126,5 @@ func (c *Card) JUnit(w io.Writer) error {
 		}
 		suite.Cases = append(suite.Cases, test)
 	}
-	return suite.Write(w)
+	return suite.Write(w, redact)
 }

@@ -12,7 +12,8 @@ import (
 //go:embed page.html
 var page string
 
-// HTML writes a report as a page that needs no other file.
-func HTML(w io.Writer, r *report.Report) error {
-	return template.Must(template.New("").Funcs(template.FuncMap{"printable": report.Printable}).Parse(page)).Execute(w, r)
+// HTML writes a report as a page that needs no other file. Each text passes through redact.
+func HTML(w io.Writer, r *report.Report, redact func(string) string) error {
+	functions := template.FuncMap{"printable": report.Printable, "redact": redact}
+	return template.Must(template.New("").Funcs(functions).Parse(page)).Execute(w, r)
 }

@@ -11,18 +11,19 @@ import (
 )
 
 // JUnit writes a report as JUnit's XML, with a test case for each run. An exploration that could not tell is an error.
-func JUnit(w io.Writer, r *report.Report) error {
-	return writeJUnit(w, "explore", r.String(), r)
+// Each text passes through redact.
+func JUnit(w io.Writer, r *report.Report, redact func(string) string) error {
+	return writeJUnit(w, "explore", r.String(), r, redact)
 }
 
 // ProducerJUnit is like [JUnit], for a producer test.
-func ProducerJUnit(w io.Writer, r *producertest.Report) error {
+func ProducerJUnit(w io.Writer, r *producertest.Report, redact func(string) string) error {
 	return writeJUnit(w, "test-producer", r.Verbose(), &report.Report{
 		Runs: r.Runs, Findings: r.Findings, Undecided: r.Undecided, Interrupted: r.Interrupted, Took: r.Took,
-	})
+	}, redact)
 }
 
-func writeJUnit(w io.Writer, command, summary string, r *report.Report) error {
+func writeJUnit(w io.Writer, command, summary string, r *report.Report, redact func(string) string) error {
 	class := "minikafka." + command
 	suite := junit.Suite{Name: "minikafka " + command, Seconds: junit.Seconds(r.Took)}
 	suite.Properties = []junit.Property{{Name: "summary", Value: summary}}
@@ -47,5 +48,5 @@ func writeJUnit(w io.Writer, command, summary string, r *report.Report) error {
 		why := &junit.Message{Message: judge.ErrUndecided.Error(), Type: "undecided", Text: report.Printable(cmp.Or(r.Undecided, "interrupted"))}
 		suite.Cases = append(suite.Cases, junit.Case{Class: class, Name: "verdict", Seconds: junit.Seconds(0), Error: why})
 	}
-	return suite.Write(w)
+	return suite.Write(w, redact)
 }

@@ -66,7 +66,7 @@ func TestJUnitFitsTheSurefireSchema(t *testing.T) {
 	}
 	r.Runs[0].Output = "a line"
 	var text strings.Builder
-	if err := JUnit(&text, r); err != nil {
+	if err := JUnit(&text, r, strings.Clone); err != nil {
 		t.Fatal(err)
 	}
 	var suite xmlElement
