@@ -3,12 +3,17 @@
 package main
 
 import (
+	"bytes"
+	"io"
+	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strconv"
 	"strings"
+	"sync"
 	"testing"
+	"time"
 
 	"github.com/minikafka/minikafka/internal/base/limits"
 	"github.com/minikafka/minikafka/internal/testkit/seed"
@@ -65,6 +70,34 @@ func TestHugeInputsAreRefused(t *testing.T) {
 			t.Errorf("%s: %v: %.500s", row.args, err, said)
 		}
 	}
+}
+
+func TestClusterSurvivesEndlessRequests(t *testing.T) {
+	t.Parallel()
+	p := newPlace(t)
+	socket := filepath.Join(p.dir, "control")
+	s := p.start(p.capped("serve", "--listen=127.0.0.1:0", "--brokers=1", "--control", socket))
+	var clients sync.WaitGroup
+	for range 2 {
+		conn, err := net.Dial("unix", socket)
+		if err != nil {
+			t.Fatal(err)
+		}
+		_ = conn.SetDeadline(time.Now().Add(10 * patience))
+		clients.Go(func() {
+			defer conn.Close()
+			part := bytes.Repeat([]byte("a"), 1<<20)
+			sent, err := io.WriteString(conn, `{"verb":"status","args":["`)
+			for ; err == nil; sent += len(part) {
+				_, err = conn.Write(part)
+			}
+			if response, _ := io.ReadAll(conn); sent < limits.RecordsBytes || !bytes.Contains(response, []byte("1024 MiB")) {
+				t.Errorf("the response after %d bytes is %q: %.500s", sent, response, s.stderr)
+			}
+		})
+	}
+	clients.Wait()
+	p.must("topics", "create", "orders", "--control", socket)
 }
 
 func TestAFixtureOf200MBLoads(t *testing.T) {

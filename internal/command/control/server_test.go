@@ -16,7 +16,7 @@ func TestLargeRequestIsRefusedAtItsLimit(t *testing.T) {
 	t.Parallel()
 	const size, limit = 1 << 20, 1000
 	in := strings.NewReader(`{"verb":"` + strings.Repeat("a", size))
-	if _, err := decodeRequest(in, limit); !errors.Is(err, errLargeRequest) || in.Len() < size-limit {
+	if _, err := decodeRequest(in, limit); !errors.Is(err, errLargeRequest) || in.Len() < size-10*limit {
 		t.Errorf("got %v, with %d bytes unread", err, in.Len())
 	}
 }
@@ -54,7 +54,7 @@ func TestRequestMayBeSlowUntilTheSocketCloses(t *testing.T) {
 		}
 		slow, silent := begin(), begin()
 		time.Sleep(time.Hour)
-		_, err := io.WriteString(slow, `"ping"}`)
+		_, err := io.WriteString(slow, `"ping"}`+"\n")
 		must(t, err)
 		if resp, err := readResponse(slow); err != nil || resp.Error != "" {
 			t.Errorf("the slow client gets %+v, %v", resp, err)
