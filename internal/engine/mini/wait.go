@@ -22,13 +22,9 @@ func (c *Cluster) await(what string, cond func() bool) error {
 
 // WaitLeader implements [cluster.Cluster].
 func (c *Cluster) WaitLeader(topic string, partition int32) (cluster.Node, error) {
-	return asNode(c.waitLeader(topic, partition))
-}
-
-func (c *Cluster) waitLeader(topic string, partition int32) (*Node, error) {
 	ctx, cancel := c.deadline()
 	defer cancel()
-	return c.awaitLeader(ctx, topic, partition)
+	return c.WaitLeaderContext(ctx, topic, partition)
 }
 
 // WaitLeaderContext implements [cluster.Cluster].
