@@ -26,7 +26,7 @@ func BenchmarkManyLines(b *testing.B) {
 			b.Fatal(err)
 		}
 		cmd := exec.CommandContext(b.Context(), filepath.Join(bin, "minikafka"), "explore", "--input=orders=@"+input,
-			"--results=cat $MINIKAFKA_RUN_DIR/copies", "--only=kill-before-write@OffsetCommit#1", "python3", "recipes/archive.py")
+			"--results=cat $MINIKAFKA_RUN_DIR/copies", "--accept=redelivered", "--only=kill-before-write@OffsetCommit#1", "python3", "recipes/archive.py")
 		cmd.Env = slices.Concat(os.Environ(), install.Python(b), []string{noBuiltInAddress})
 		if out, err := cmd.CombinedOutput(); err != nil {
 			b.Fatalf("%v: %s", err, out)

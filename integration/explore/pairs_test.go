@@ -29,9 +29,9 @@ func consumer(more ...string) []string {
 	return append(more, "--topic=in:2", "--input=in=1,2,3,4,5,6,7,8")
 }
 
-// sink returns the flags of a consumer that writes to a file, and more.
+// sink returns the flags of a consumer that writes each result to a file at least once, and more.
 func sink(more ...string) []string {
-	return consumer(append(more, `--results=cat "$MINIKAFKA_RUN_DIR/rows"`)...)
+	return consumer(append(more, "--accept=redelivered", `--results=cat "$MINIKAFKA_RUN_DIR/rows"`)...)
 }
 
 var httpService = []string{"--drive=curl -fsS --noproxy '*' -X POST 127.0.0.1:$MINIKAFKA_PORT/orders/$MINIKAFKA_CALL"}

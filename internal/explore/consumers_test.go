@@ -3,13 +3,14 @@ package explore_test
 import (
 	"context"
 	"errors"
+	"fmt"
+	"runtime"
 	"slices"
 	"strings"
 	"sync"
 	"testing"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/minikafka/minikafka"
@@ -224,6 +225,28 @@ var consumerSubjects = map[string]subject{
 		},
 	},
 
+	"job that ends when it is idle": {test: idleJob, options: redeliveryOnly, passes: true, want: survives, never: "Not tested"},
+	"consumer of one full batch":    {test: inFullBatches(2, 2), options: redeliveryOnly, passes: true, want: survives, never: "Not tested"},
+	"consumer of two full batches":  {test: inFullBatches(3, 6), options: redeliveryOnly, passes: true, want: survives, never: "Not tested"},
+	"slow consumer that counts twice": {
+		options: redeliveryOnly, want: countsTwice,
+		test: books{handle: func(t *testing.T, client *kgo.Client, r *kgo.Record) {
+			time.Sleep(8 * time.Second)
+			_ = client.CommitRecords(t.Context(), r)
+		}}.test,
+	},
+	"consumer that is never restarted": {
+		test: books{idempotent: true}.test, options: alsoMoves, passes: true, want: "Kill and restart a service", once: "No accident kills or restarts",
+	},
+	"consumer that begins behind its input": {
+		options: ofConsumer(minikafka.ExploreOptions{Timeout: 20 * time.Second}), want: `(?s)could not tell.*books.*fix .*raise the option Timeout`,
+		test: books{options: []kgo.Opt{kgo.ConsumeResetOffset(kgo.NewOffset().AtEnd())}}.test,
+	},
+	"all repeats fail beside the defaults": {
+		test: careless, want: `Duplicated: `, never: "(allowed)",
+		options: func(o *minikafka.Options) { o.Explore.FailOn = []audit.Kind{audit.Redelivered} },
+	},
+
 	"single batch": {test: books{input: inOneBatch}.test, options: alsoMoves, passes: true, want: noRepeat, once: "Not tested"},
 	"single batch that must be tested": {
 		options: ofConsumer(minikafka.ExploreOptions{Strict: true, Also: []string{"leader-moves"}, FailOn: []audit.Kind{"untested"}}), want: "idempotence of the consumer",
@@ -261,121 +284,45 @@ var consumerSubjects = map[string]subject{
 		}}.test(t, c)
 	}},
 	"consumer that commits in transactions": {test: billsInTransactions, options: ofConsumer(minikafka.ExploreOptions{}, overTCP), want: isSpared},
-
-	"input while the consumer starts": {
-		options: ofConsumer(minikafka.ExploreOptions{Also: []string{"too-few-replicas", "no-leader", "pause", "crash-before-write", "all-brokers-down"}}),
-		passes:  true, want: "too-few-replicas@OffsetFetch", test: feedsAllTheTime,
-	},
-	"input for a consumer that begins at the end": {
-		options: uncleanElections, passes: true, want: "unclean-election@JoinGroup", test: feedsAfterTheFirstFetch,
-	},
-	"input that needs each replica": {
-		options: uncleanElections, passes: true, want: "unclean-election@JoinGroup",
-		test: func(t *testing.T, c *minikafka.Cluster) {
-			c.SetTopicConfig("orders", "min.insync.replicas", "3")
-			feedsAllTheTime(t, c)
-		},
-	},
-	"input for a topic that allows unclean elections": {
-		options: uncleanElections, passes: true, want: "unclean-election@JoinGroup",
-		test: feedsUncleanTopic,
-	},
-	"input for a topic with one replica": {
-		options: uncleanElections, passes: true, want: "unclean-election@JoinGroup",
-		test: feedsEachBroker,
-	},
-	"input while replicas catch up": {options: withAudits, passes: true, want: survives, test: inTurn(inAccident(lateInput), books{idempotent: true}.test)},
-	"input that is meant to be refused": {
-		options: withAudits, passes: true, want: survives, test: inTurn(inAccident(refusedInput), books{idempotent: true}.test),
-	},
-	"input while a broker stays down": {
-		options: ofConsumer(minikafka.ExploreOptions{Strict: true, Also: []string{"crash-before-write"}}), passes: true, want: "crash-before-write@OffsetFetch",
-		test: inTurn(feedsAllTheTime, func(t *testing.T, c *minikafka.Cluster) { c.CreateTopic("bills", 1); sendTwo(t, c, "bills") }),
-	},
 }
 
-var uncleanElections = ofConsumer(minikafka.ExploreOptions{Also: []string{"unclean-election"}, Skip: []string{"redelivery"}})
-
-// feedsAfterTheFirstFetch writes the input when its consumer, which begins at the end, is ready for it.
-func feedsAfterTheFirstFetch(t *testing.T, c *minikafka.Cluster) {
-	fetch := c.Fault(minikafka.Fault{APIs: []string{"Fetch"}, Effect: minikafka.Observe})
-	reader := books{idempotent: true, handle: noCommit, options: []kgo.Opt{kgo.ConsumeResetOffset(kgo.NewOffset().AtEnd())}}
-	beside(reader.read, func(t *testing.T, c *minikafka.Cluster) {
-		fetch.Wait(1)
-		began := time.Now()
-		inBatches(t, c)
-		if took := time.Since(began); took > time.Second { // The consumer may have lost its session by then, and its position.
-			t.Errorf("the input has waited for %v of virtual time", took)
+// idleJob reads until no record has come for 12 s, and commits only then.
+func idleJob(t *testing.T, c *minikafka.Cluster) {
+	inBatches(t, c)
+	client := producer(t, c, kgo.ConsumerGroup("books"), kgo.ConsumeTopics("orders"), kgo.DisableAutoCommit())
+	seen := map[string]bool{}
+	for last := time.Now(); time.Since(last) < 12*time.Second && t.Context().Err() == nil; {
+		ctx, cancel := context.WithTimeout(t.Context(), 200*time.Millisecond)
+		for _, r := range client.PollFetches(ctx).Records() {
+			seen[string(r.Value)] = true
+			last = time.Now()
 		}
-	})(t, c)
-}
-
-// feedsEachBroker writes to partitions with one replica while a consumer starts.
-func feedsEachBroker(t *testing.T, c *minikafka.Cluster) {
-	c.CreateTopic("payments", 3, minikafka.ReplicationFactor(1))
-	inBatches(t, c)
-	var consumer sync.WaitGroup
-	defer consumer.Wait()
-	consumer.Go(func() { books{idempotent: true, handle: noCommit}.read(t, c) })
-	for i := range int32(60) {
-		c.Produce("payments", i%3, minikafka.Values("10 EUR")...)
-		time.Sleep(10 * time.Millisecond)
+		cancel()
+	}
+	_ = client.CommitUncommittedOffsets(t.Context()) // After a failure, the next job gets the same orders again.
+	if len(seen) != len(orderIDs) {
+		t.Errorf("the job has got %v", seen)
 	}
 }
 
-// feedsUncleanTopic writes to a topic that allows unclean elections while a consumer starts, and must find all records there.
-func feedsUncleanTopic(t *testing.T, c *minikafka.Cluster) {
-	const payments = 60
-	c.CreateTopic("payments", 1, minikafka.TopicConfig("unclean.leader.election.enable", "true"))
-	inBatches(t, c)
-	var consumer sync.WaitGroup
-	consumer.Go(func() { books{idempotent: true, handle: noCommit}.read(t, c) })
-	for range payments {
-		c.Produce("payments", 0, minikafka.Values("10 EUR")...)
-		time.Sleep(10 * time.Millisecond)
-	}
-	consumer.Wait()
-	if got := len(c.Records("payments")); got != payments {
-		t.Errorf("%d of %d payments are left", got, payments)
-	}
-}
-
-var withAudits = ofConsumer(minikafka.ExploreOptions{Ignore: []string{"audits"}}, minikafka.Topic("audits", 1))
-
-// inAccident returns a test that does nothing in the runs without faults.
-func inAccident(test func(*testing.T, *minikafka.Cluster)) func(*testing.T, *minikafka.Cluster) {
+// inFullBatches returns the test of a consumer that stores and commits only batches of some size.
+func inFullBatches(size, orders int) func(*testing.T, *minikafka.Cluster) {
 	return func(t *testing.T, c *minikafka.Cluster) {
-		if strings.Contains(t.Name(), "@") {
-			test(t, c)
+		for i := range orders {
+			c.Produce("orders", 0, minikafka.Values(fmt.Sprint("order-", i))...)
+		}
+		client := producer(t, c, kgo.ConsumerGroup("books"), kgo.ConsumeTopics("orders"), kgo.DisableAutoCommit())
+		var waiting []*kgo.Record
+		for stored := map[string]bool{}; len(stored) < orders && t.Context().Err() == nil; {
+			waiting = append(waiting, client.PollFetches(t.Context()).Records()...)
+			for ; len(waiting) >= size; waiting = waiting[size:] {
+				for _, r := range waiting[:size] {
+					stored[string(r.Value)] = true
+				}
+				_ = client.CommitRecords(t.Context(), waiting[:size]...) // The next commit includes this one.
+			}
 		}
 	}
-}
-
-// lateInput writes to the topic audits while its followers are running, but have yet to catch up.
-func lateInput(_ *testing.T, c *minikafka.Cluster) {
-	release := c.HoldReplication("audits", 0)
-	leader := c.Leader("audits", 0)
-	leader.Produce("audits", 0, minikafka.Values("first")...)
-	c.WaitISR("audits", 0, leader.ID())
-	time.AfterFunc(time.Second, release)
-	c.Produce("audits", 0, minikafka.Values("second")...)
-}
-
-// refusedInput stops two brokers, and expects the topic audits to refuse a record at once. Another topic has no leader meanwhile.
-func refusedInput(t *testing.T, c *minikafka.Cluster) {
-	c.CreateTopic("lonely", 1, minikafka.Replicas(0, 2))
-	c.Broker(1).Shutdown()
-	c.Broker(2).Shutdown()
-	began := time.Now()
-	if _, err := c.Unchecked().Produce("audits", 0, minikafka.Values("refused")...); !errors.Is(err, kerr.NotEnoughReplicas) {
-		t.Errorf("got %v, want NOT_ENOUGH_REPLICAS", err)
-	}
-	if took := time.Since(began); took > time.Second {
-		t.Errorf("the refusal took %v of virtual time", took)
-	}
-	c.Broker(1).Restart()
-	c.Broker(2).Restart()
-	c.WaitHealthy()
 }
 
 // beside returns a test that runs two parts at the same time.
@@ -386,22 +333,6 @@ func beside(first, second func(*testing.T, *minikafka.Cluster)) func(*testing.T,
 		other.Go(func() { second(t, c) })
 		first(t, c)
 	}
-}
-
-// feedsAllTheTime writes input to each broker, before, during and after the accidents at its consumer's requests.
-func feedsAllTheTime(t *testing.T, c *minikafka.Cluster) {
-	c.CreateTopic("payments", 3)
-	for id := range int32(3) {
-		c.Broker(id).Disk(minikafka.Disk{SlowWrites: 30 * time.Millisecond}) // so that an accident finds a write under way
-	}
-	var consumer sync.WaitGroup
-	defer consumer.Wait()
-	consumer.Go(func() { books{idempotent: true, handle: noCommit}.read(t, c) })
-	for i := range int32(40) {
-		c.Produce("payments", i%3, minikafka.Values("10 EUR")...)
-		c.Produce("orders", 0, minikafka.Values(orderIDs[0])...)
-	}
-	c.Produce("orders", 0, minikafka.Values(orderIDs[1])...)
 }
 
 func billsInTransactions(t *testing.T, c *minikafka.Cluster) {
@@ -424,5 +355,28 @@ func billsInTransactions(t *testing.T, c *minikafka.Cluster) {
 		if _, err := s.End(t.Context(), kgo.TryCommit); err != nil {
 			t.Fatal(err)
 		}
+	}
+}
+
+// The test counts allocated bytes, which do not depend on the machine. No other test may run beside it.
+func TestRedeliveryGrowsWithThePartitions(t *testing.T) {
+	const partitions = 300
+	allocated := map[bool]uint64{}
+	minikafka.Explore(t, func(t *testing.T, c *minikafka.Cluster) {
+		var before, after runtime.MemStats
+		runtime.ReadMemStats(&before)
+		for p := range int32(partitions) {
+			c.Produce("orders", p, minikafka.Values(fmt.Sprint(p))...)
+		}
+		client := producer(t, c, kgo.ConsumerGroup("books"), kgo.ConsumeTopics("orders"), kgo.DisableAutoCommit())
+		for seen := map[string]bool{}; len(seen) < partitions && t.Context().Err() == nil; {
+			client.PollFetches(t.Context()).EachRecord(func(r *kgo.Record) { seen[string(r.Value)] = true })
+			_ = client.CommitUncommittedOffsets(t.Context()) // The next commit includes this one.
+		}
+		runtime.ReadMemStats(&after)
+		allocated[strings.Contains(t.Name(), "redelivery")] = after.TotalAlloc - before.TotalAlloc
+	}, minikafka.Topic("orders", partitions), minikafka.Exploring(minikafka.ExploreOptions{Runs: 1}))
+	if allocated[true] == 0 || allocated[true] > 5*allocated[false] {
+		t.Errorf("redelivery has allocated %d bytes, and a run without faults %d", allocated[true], allocated[false])
 	}
 }

@@ -18,7 +18,7 @@ const GiveTheDialer = "Give each client c.DialContext as its dialer, because vir
 	"In sarama, set Net.Proxy.Enable = true and Net.Proxy.Dialer = c.\n" +
 	"If your code takes no dialer, leave out VirtualTime."
 
-// diagnose returns why a run without faults is of no use, or nil.
+// diagnose returns why a run without faults is of no use, apart from a hang, or nil.
 func (r *TestRun) diagnose() error {
 	result := &r.result
 	switch {
@@ -38,10 +38,12 @@ func (r *TestRun) diagnose() error {
 	case result.End == judge.Failed && result.Report.Outcome == judge.Outcome(audit.Lost) && result.Report.Fails():
 		return nil // The loss says more than the failure of a reader that has missed the record.
 	}
-	if err := cmp.Or(result.Failure(r.Occasion), result.CheckSuccess(r.Rules, result.Report.Fails()), r.unrecognized()); err != nil {
-		return err
-	}
-	err := result.Timeout(r.Occasion)
+	return cmp.Or(result.Failure(r.Occasion), result.CheckSuccess(r.Rules, result.Report.Fails()), r.unrecognized())
+}
+
+// diagnoseHang is for a run without faults that has reached its time limit. The symptoms precede the remedy, because they may name the cause.
+func (r *TestRun) diagnoseHang() error {
+	err := r.withSymptoms(r.result.Timeout(r.Occasion))
 	if r.virtual { // One of several clients may be retrying a real socket.
 		err = advice.Add(err, "Check that each client has the cluster's dialer, because virtual time needs it.")
 	}

@@ -67,7 +67,7 @@ type Fault struct {
 	// Handle answers instead of the broker, and may call [Request.Work]. With a nil
 	// answer the client gets none; an error closes the connection. Handle must be safe
 	// for concurrent use, and return when the request's Context ends. It may crash
-	// and restart any broker, its own too.
+	// and restart any broker, its own too. In package minikafka, Request is FaultedRequest.
 	Handle func(*Request) (kmsg.Response, error) `json:"-"`
 }
 

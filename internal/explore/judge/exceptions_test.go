@@ -95,7 +95,7 @@ func TestExceptionsToRepeats(t *testing.T) {
 		"a job has failed":            {program: job, run: all(twice, ended(Failed)), want: "gave-up"},
 		"a job hangs":                 {program: job, run: all(twice, ended(TimedOut)), want: "hung; stuck 0 []"},
 		"after a bad record":          {program: exactlyOnce, run: all(twice, had(AddsBadInput)), want: "redelivered"},
-		"outside a transaction":       {program: all(exactlyOnce, wrote(Results, "a")), run: all(wrote(Results, "a", "a"), killed), want: "redelivered"},
+		"outside a transaction":       {program: all(exactlyOnce, wrote(Results, "a")), run: all(wrote(Results, "a", "a"), killed), want: "duplicated; stored-twice 1 [a]"},
 		"resent, and reported once":   {program: job, run: all(twice, resent), want: "duplicated; audited 1 []"},
 		"resent after a restart":      {program: consumer, run: all(twice, resent, restarted), want: "redelivered"},
 		"resent after a rebalance":    {program: consumer, run: all(twice, resent, had(Rebalances)), want: "redelivered"},
@@ -111,6 +111,7 @@ func TestExceptionsToRepeats(t *testing.T) {
 		"transactions, off by one":    {program: all(consumer, committed(2), asked("EndTxn")), run: all(twice, killed), want: "redelivered"},
 		"results beside transactions": {
 			program: all(exactlyOnce, asked("EndTxn"), wrote(Results, "a")), run: all(wrote(Results, "a", "a"), killed), want: "redelivered",
+			rules: Rules{Accepted: []string{"redelivered"}},
 		},
 		"a start is no second fetch": {program: consumer, run: all(out("a", "b", "b", "c"), saw(Began, Fetched)), want: "duplicated; sent-again 1 [b]"},
 		"nor is the fetch of a retry": {

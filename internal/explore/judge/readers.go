@@ -70,7 +70,9 @@ func (j *judge) suggestUsualCauses(f Finding) Finding {
 		f.addStep(longerDeadline)
 	case j.reportedRefusal(): // suggestFirstRun knows the cause.
 	default:
-		f.addStep("If a failed send ends the test before it calls " + callsite.Method(site, "Sent") + ", catch the error, and pass it to that call.")
+		if len(j.normal.Outputs)+len(j.normal.Sent) > 0 {
+			f.addStep("If a failed send ends the test before it calls " + callsite.Method(site, "Sent") + ", catch the error, and pass it to that call.")
+		}
 		f.addStep(longerDeadline)
 		if !f.Mistake.LacksFirstRun {
 			f.addStep("If a check or a teardown needs a healthy cluster, run it only if " + callsite.Method(site, "FirstRun") + " is true.")

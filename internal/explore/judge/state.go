@@ -197,7 +197,7 @@ func (j *judge) checkRepeated(m *model, seen rows.Changes, repeated []Place) {
 	default:
 		if kind, cause := j.kindOfRepeat(m.name); kind != "" {
 			f.Kind = kind
-			f.Row = fmt.Sprintf("has %d lines instead of %d", records.Len(), m.Records.Len())
+			f.Row = fmt.Sprintf("has %d lines instead of %d, among them %s", records.Len(), m.Records.Len(), seen.FirstAdded())
 			j.add(explain(f, cause))
 		}
 	}

@@ -165,17 +165,20 @@ func TestControlsTellHarmlessDifferences(t *testing.T) {
 			program: both(seen, totals), input: orders, want: "lost; taken-for-done early-commit 1 [a 20 o-3]...",
 			run: all(resumed(2), commitsAll, both(seen, func([]string) change { return wrote(Results, "a|10", "b|10") })(strings.Split(orders, ","))),
 		},
-		"serial ids": {program: numbered, input: "a x,b x,a x,c x", handled: "012|0123", run: resumed(0), want: "redelivered"},
+		"serial ids": {program: numbered, input: "a x,b x,a x,c x", handled: "012|0123", run: resumed(0), want: "duplicated; stored-twice 3..."},
 		"ids like serial ids": {
 			program: each(Results, func(in string, n, _ int) string { return fmt.Sprint(n, "|order ", in) }),
-			input:   "1,2,3", handled: "01|12", run: resumed(1), want: "redelivered",
+			input:   "1,2,3", handled: "01|12", run: resumed(1), want: "duplicated; stored-twice 1 [2|order 2]",
 		},
-		"serial ids that do not shift": {program: numbered, input: "a x,b x,a x,c x", handled: "0123|3", run: resumed(3), want: "redelivered"},
+		"serial ids that do not shift": {
+			program: numbered, input: "a x,b x,a x,c x", handled: "0123|3", run: resumed(3),
+			want: `duplicated; stored-twice 1 [c x]has 5 lines instead of 4, among them "5|c x"`,
+		},
 		"ids are used up": {
 			program: usesUpIDs, input: "a x,b x,a y,c x", handled: "01|123", run: resumed(1), want: `unclear: --results has "c|5" instead of "c|4", as it does if input comes twice (column 2)`,
 		},
 		"totals like ids":         {program: sums, input: "a 1,b 1,b 1,c 1,c 1,c 1", handled: "0123|345", run: resumed(3), want: "duplicated..."},
-		"serial ids after a stop": {program: numbered, input: "a x,b x,a x,c x", handled: "012|0123", run: all(resumed(0), had(Stops)), want: "redelivered-after-stop..."},
+		"serial ids after a stop": {program: numbered, input: "a x,b x,a x,c x", handled: "012|0123", run: all(resumed(0), had(Stops)), want: "duplicated; stored-twice 3..."},
 	})
 }
 

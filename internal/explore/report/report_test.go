@@ -1,6 +1,7 @@
 package report
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -93,5 +94,29 @@ func TestRunsWithFailedSendsAreCountedApart(t *testing.T) {
 		if !strings.Contains(r.String(), want) {
 			t.Errorf("want %q in:\n%v", want, r)
 		}
+	}
+}
+
+func TestRepeatedWorkNamesItsTopicsOnce(t *testing.T) {
+	t.Parallel()
+	r := New()
+	for _, topic := range []string{"receipts", "mails", "receipts"} {
+		run := &Run{Name: "kill@" + topic}
+		run.SetVerdict(judge.Verdict{Outcome: "redelivered", Repeated: []string{topic}}, &judge.History{}, judge.Rules{}, "")
+		r.Runs = append(r.Runs, run)
+	}
+	r.Conclude()
+	const want = "results twice to mails, receipts, as in kill@receipts"
+	if !strings.Contains(r.Summary(), want) || strings.Contains(r.Details(), want) {
+		t.Errorf("want %q only in the summary:\n%s\n%s", want, r.Summary(), r.Details())
+	}
+}
+
+// The command prints the steps of such an error on lines of their own.
+func TestErrStaysUndecided(t *testing.T) {
+	t.Parallel()
+	r := Report{Undecided: judge.Undecided("the time was up").Error()}
+	if err := r.Err(); !errors.Is(err, judge.ErrUndecided) || err.Error() != r.Undecided {
+		t.Errorf("got %v", err)
 	}
 }

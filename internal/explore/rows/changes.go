@@ -165,6 +165,14 @@ func (c Changes) String() string {
 	return ""
 }
 
+// FirstAdded quotes the first row that the runs without faults lack, or returns "".
+func (c Changes) FirstAdded() string {
+	if len(c.added) == 0 {
+		return ""
+	}
+	return c.added[0].record.Quote()
+}
+
 // Altered reports whether a usual row is gone, and not only new ones have been added.
 func (c Changes) Altered() bool { return len(c.gone) > 0 }
 
