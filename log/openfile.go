@@ -41,6 +41,7 @@ func OpenFile(path string) (b *bolt.DB, file *os.File, err error) {
 
 // openChecked is [OpenFile] for a file whose pages are known to be intact.
 func openChecked(path string) (b *bolt.DB, file *os.File, err error) {
+	before, missing := os.Lstat(path)
 	b, file, err = openBolt(path, &bolt.Options{
 		NoGrowSync:      true, // Synced commits turn this off; see boltfile.Commits.
 		NoFreelistSync:  true,
@@ -48,6 +49,13 @@ func openChecked(path string) (b *bolt.DB, file *os.File, err error) {
 		InitialMmapSize: initialMmapBytes(),
 	})
 	if err != nil {
+		switch { // On a full disk, bbolt leaves a part of a new file, which the next start would call damaged.
+		case errors.Is(err, bolterrors.ErrTimeout): // The file is another process's.
+		case errors.Is(missing, os.ErrNotExist):
+			_ = os.Remove(path)
+		case missing == nil && before.Size() == 0:
+			_ = os.Truncate(path, 0)
+		}
 		return nil, nil, openError(path, err)
 	}
 	b.AllocSize = allocBytes

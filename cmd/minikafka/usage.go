@@ -52,7 +52,7 @@ var commandWords = strings.NewReplacer(
 	"the option BrokerIDs", "--broker-ids", "the option Racks", "--racks", "the option Listeners", "--listener",
 	"the option Listen", "--listen", "the option Advertise", "--advertise", "the option DataDir", "--data-dir",
 	"the option Controllers", "--controllers", "the option TLS", "--tls", "the option Users", "--user",
-	"the option KafkaVersion", "--kafka-version", "the option DropProtection", "--drop-protection",
+	"the option KafkaVersion", "--kafka-version", "the option DropProtection", "--drop-protection", "the option ClusterID", "CLUSTER_ID or cluster.id",
 	"Restart it", "restart it", "Resume it", "resume it", "Crash it", "crash it", "with Crash", "with crash",
 	" PowerOff", " power-off", "or Shutdown", "or shutdown", "with AddBroker", "with add", "Disk(Disk{})", "disk",
 )

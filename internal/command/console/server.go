@@ -80,10 +80,14 @@ var wellFormed = regexp.MustCompile(`^[A-Z2-7]{26,}$`) // as rand.Text writes it
 // KeepToken takes the token of the last start over a data directory, or else stores its own. Call it before Serve.
 func (s *Server) KeepToken(dir string) error {
 	file := filepath.Join(dir, tokenFile)
-	if stored, err := limits.ReadSmallFile(file); err == nil && wellFormed.Match(stored) {
+	stored, err := limits.ReadSmallFile(file)
+	if wellFormed.Match(stored) {
 		s.URL = strings.Replace(s.URL, s.token, string(stored), 1)
 		s.token = string(stored)
 		return nil
+	}
+	if len(stored) > 0 || err != nil && !errors.Is(err, os.ErrNotExist) {
+		return fmt.Errorf("%s has no token that can be read, and may be a file of yours: move it away", file)
 	}
 	_ = os.Remove(file) // a new file is for its owner alone
 	return os.WriteFile(file, []byte(s.token), 0o600)

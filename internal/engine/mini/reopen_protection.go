@@ -24,15 +24,23 @@ func (l *layout) protection() datadir.Protection {
 	return p
 }
 
+// loginAdvice says how to require a login. Users do not change the protocol of a listener that the options name.
+func (l *layout) loginAdvice() string {
+	if len(l.asked.Listeners) > 0 {
+		return "give each listener the protocol SASL_PLAINTEXT or SASL_SSL"
+	}
+	return "name the users again with the option Users"
+}
+
 // checkProtection refuses options that would admit clients whom the last start kept out.
 func (s storedCluster) checkProtection() error {
 	last, now := s.data.LastStart.Protection, s.layout.protection()
 	var lack string
 	switch {
 	case last.SomeLogin && !now.SomeLogin:
-		lack = "required a login, but this one would not: name the users again with the option Users"
+		lack = "required a login, but this one would not: " + s.layout.loginAdvice()
 	case last.OnlyLogins && !now.OnlyLogins:
-		lack = "required a login on each listener, but this one would not: give each listener SASL"
+		lack = "required a login on each listener, but this one would not: " + s.layout.loginAdvice()
 	case last.ACLs && !now.ACLs:
 		lack = "enforced ACLs, but this one would not: set authorizer.class.name again"
 	default:

@@ -28,13 +28,16 @@ var writeWith = flag.String("write-with", "", "the command with which TestFormat
 // withUncheckedACLs is the directory of the last release that stored ACLs with any principal and host.
 const withUncheckedACLs = "4-3c794baf"
 
+// withLastStart is the directory of a release that wrote last-start.json.
+const withLastStart = "4-95c7c3a6"
+
 // TestFormats opens a directory of each format.
 func TestFormats(t *testing.T) {
 	t.Parallel()
 	for _, format := range []string{
 		"2", "3", "4", "4-ed5f4ff", "4-6046289", "4-f77c8b4", "4-f0ffb8c4", "4-2685c740", "4-6db527d3", withUncheckedACLs, "4-d5d2519d",
 		"4-5d8af1af", "4-4776a685", "4-29e73036", "4-3240450d", "4-80efa315", "4-0ba15ad4", "4-ece5bd38", "4-893deb37", "4-867ea348",
-		"4-3a54abd6", "4-430c609f",
+		"4-3a54abd6", "4-430c609f", withLastStart,
 	} {
 		t.Run(format, func(t *testing.T) {
 			path, o := fmt.Sprintf("testdata/format-%s.zip", format), options(t.TempDir())
@@ -73,11 +76,28 @@ func TestFormats(t *testing.T) {
 	}
 }
 
+func TestOlderDirectoriesStayProtected(t *testing.T) {
+	t.Parallel()
+	for _, format := range []string{"4-3a54abd6", withLastStart} {
+		o := options(t.TempDir())
+		unzip(t, "testdata/format-"+format+".zip", o.DataDir)
+		if has := read(t, o.DataDir)["last-start.json"] != ""; has != (format == withLastStart) {
+			t.Errorf("%s has a last-start.json: %v", format, has)
+		}
+		refused(t, o, "required a login")
+		o.Users = map[string]string{"alice": "secret"}
+		refused(t, o, "enforced ACLs")
+		o.Configs["authorizer.class.name"] = "org.apache.kafka.metadata.authorizer.StandardAuthorizer"
+		start(t, o)
+	}
+}
+
 func TestUncheckedACLsCanBeDeleted(t *testing.T) {
 	t.Parallel()
 	o := options(t.TempDir())
 	o.Configs["authorizer.class.name"] = "org.apache.kafka.metadata.authorizer.StandardAuthorizer"
 	o.Configs["super.users"] = "User:ANONYMOUS"
+	o.DropProtection = true // The directory has a user.
 	unzip(t, "testdata/format-"+withUncheckedACLs+".zip", o.DataDir)
 	c := start(t, o)
 	ctx, cl := client(t, c.Addrs())

@@ -1,6 +1,8 @@
 package datadir_test
 
 import (
+	"fmt"
+	"hash/crc32"
 	"os"
 	"path/filepath"
 	"strings"
@@ -36,6 +38,33 @@ func TestFirstStartOfAnOlderDirectoryDeletesNothing(t *testing.T) {
 	}
 }
 
+func TestLastStartMayGainFields(t *testing.T) {
+	t.Parallel()
+	const text = "{\n  \"some_login\": true,\n  \"later\": \"\\ufffd\",\n  \"checksum\": %d\n}\n"
+	o := options(t.TempDir())
+	o.Brokers = 1
+	must(t, start(t, o).Close())
+	written := fmt.Sprintf(text, crc32.ChecksumIEEE(fmt.Appendf(nil, text, 0)))
+	for content, says := range map[string]string{
+		written: "required a login",
+		strings.ReplaceAll(written, "\n", "\r\n"):     "required a login",
+		strings.ReplaceAll(written, "later", "lates"): "--accept-loss",
+	} {
+		files{"last-start.json": content}.write(t, o.DataDir)
+		refused(t, o, says)
+	}
+}
+
+func TestConfigThatIsNoUTF8LeavesTheDirectoryIntact(t *testing.T) {
+	t.Parallel()
+	o := options(t.TempDir())
+	o.Brokers = 1
+	for _, policy := range []string{"delete", "delete\xa0", "delete"} {
+		o.Topics = []cluster.Topic{{Name: "orders", Partitions: 1, Configs: map[string]string{"cleanup.policy": policy}}}
+		must(t, start(t, o).Close())
+	}
+}
+
 func TestProtectionIsNotLostInSilence(t *testing.T) {
 	t.Parallel()
 	open := options(t.TempDir())
@@ -49,7 +78,11 @@ func TestProtectionIsNotLostInSilence(t *testing.T) {
 	flipped := strings.ReplaceAll(read(t, open.DataDir)["last-start.json"], "login", "logil")
 	must(t, os.WriteFile(record, []byte(flipped), 0o600))
 	refused(t, open, "last-start.json", "--accept-loss")
-	must(t, os.Remove(record), start(t, open).Close()) // as a directory of an earlier release
+	repairing := open
+	repairing.AcceptLoss = true
+	refused(t, repairing, "required a login")
+	must(t, os.Remove(record)) // as a directory of an earlier release
+	refused(t, open, "required a login")
 
 	must(t, start(t, protected).Close())
 	onPurpose := open
