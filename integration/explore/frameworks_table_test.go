@@ -131,14 +131,6 @@ func withTable(page string, all map[string]measured) string {
 	return before + table.String() + after
 }
 
-func readFile(t testing.TB, name string) string {
-	text, err := os.ReadFile(name)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return string(text)
-}
-
 // Each service has a row with its remark. What was measured is for the versions that are installed.
 func TestTableOfFrameworks(t *testing.T) {
 	page := readFile(t, tablePage)

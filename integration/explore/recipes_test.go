@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -16,11 +17,15 @@ import (
 
 // recipes returns the commands of the five recipes in docs/EXPLORE.md.
 func recipes(t testing.TB) []string {
-	text, err := os.ReadFile("../../docs/EXPLORE.md")
+	return regexp.MustCompile(`(?m)^    minikafka explore (.*\\\n)*.*`).FindAllString(readFile(t, "../../docs/EXPLORE.md"), 5)
+}
+
+func readFile(t testing.TB, name string) string {
+	text, err := os.ReadFile(name)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return regexp.MustCompile(`(?m)^    minikafka explore (.*\\\n)*.*`).FindAllString(string(text), 5)
+	return string(text)
 }
 
 // follow runs a recipe for a program in the directory recipes, with further flags.
@@ -57,6 +62,37 @@ func TestRecipes(t *testing.T) {
 			t.Parallel()
 			if r := follow(t, bin, recipes(t)[i], "--runs=4"); !regexp.MustCompile("(?s)" + want).MatchString(fmt.Sprint(r.Findings)) {
 				t.Errorf("no finding matches %s", want)
+			}
+		})
+	}
+}
+
+// TestStepsOfTheConsumer corrects the commit of the recipe's consumer, and then takes each way out of its repeated bill.
+func TestStepsOfTheConsumer(t *testing.T) {
+	t.Parallel()
+	bin := buildCommand(t)
+	const commit = "        consumer.commit(message=message, asynchronous=False)\n"
+	const write = `            bills.write(b"bill for %s\n" % message.value())`
+	const writeOnce = "            bills.seek(0)\n            if message.value() not in bills.read().split():\n    " + write
+	commitsLast := strings.NewReplacer(commit, "", `"group.id"`, `"enable.auto.commit": False, "group.id"`).Replace(readFile(t, "recipes/billing.py")) + commit
+	for name, step := range map[string]struct{ program, flags, want string }{
+		"late commit":     {program: commitsLast, want: `(?s)^\[Duplicated: "bill for order-\d".*unique key.*--accept redelivered`},
+		"accepted repeat": {program: commitsLast, flags: "--accept=redelivered", want: `^\[\]$`},
+		"unique key":      {program: strings.NewReplacer(write, writeOnce, `"ab"`, `"a+b"`).Replace(commitsLast), want: `^\[\]$`},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			dir := t.TempDir()
+			if err := os.WriteFile(filepath.Join(dir, "billing.py"), []byte(step.program), 0o600); err != nil {
+				t.Fatal(err)
+			}
+			plan := "--runs=2 "
+			if *all {
+				plan = "--runs=24 "
+			}
+			r := followIn(t, dir, install.Python(t), bin, recipes(t)[1], plan+step.flags)
+			if r.Undecided != "" || !regexp.MustCompile(step.want).MatchString(fmt.Sprint(r.Findings)) {
+				t.Errorf("the findings do not match %s", step.want)
 			}
 		})
 	}
