@@ -63,7 +63,7 @@ func (s *Stage) SpareInput(c cluster.Cluster, topic string, partition int32, pro
 		return attempt(-1)
 	}
 	producerID := firstInputID + s.Input.writes.Add(1)
-	caughtUpBy := time.Now().Add(s.timeLimit())
+	settledBy := time.Now().Add(s.timeLimit())
 	var err error
 	offset := int64(-1)
 	unfinished := s.watch(run, "the end of the accident", byPolling, withoutReason(func() bool {
@@ -80,10 +80,9 @@ func (s *Stage) SpareInput(c cluster.Cluster, topic string, partition int32, pro
 		if offset, err = attempt(producerID); err == nil {
 			return true
 		}
-		// The repair waits only for the ISR of the partition that the accident has hit.
-		catchesUp := errors.Is(err, kerr.NotEnoughReplicas) && time.Now().Before(caughtUpBy) && !tooFewRun(c, topic, partition)
 		metAccident := s.Input.Disturbed.Load() && !wasRestored
-		return !metAccident && !catchesUp
+		mayPass := time.Now().Before(settledBy) && isAftermath(c, topic, partition, err)
+		return !metAccident && !mayPass
 	}))
 	return offset, cmp.Or(err, unfinished)
 }
@@ -92,6 +91,12 @@ func (s *Stage) SpareInput(c cluster.Cluster, topic string, partition int32, pro
 func (s *Stage) mayElectUncleanly(topic string) bool {
 	configs, _ := s.TopicConfigs(topic)
 	return !strings.EqualFold(configs["unclean.leader.election.enable"], "false")
+}
+
+// isAftermath reports whether an error can outlast a repair, which waits only for the partition that the accident has hit.
+func isAftermath(c cluster.Cluster, topic string, partition int32, err error) bool {
+	catchesUp := errors.Is(err, kerr.NotEnoughReplicas) && !tooFewRun(c, topic, partition)
+	return catchesUp || errors.Is(err, kerr.NotLeaderForPartition)
 }
 
 // tooFewRun reports whether the running replicas of a partition are too few for acks=all, even when all of them have caught up.

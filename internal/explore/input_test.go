@@ -50,6 +50,7 @@ var inputSubjects = map[string]subject{
 		want:    "Hung: ", never: "beyond the limit", test: repliesInHandle(1),
 	},
 	"input while replicas catch up": {options: withAudits, passes: true, want: survives, test: inTurn(inAccident(lateInput), books{idempotent: true}.test)},
+	"input whose leader changes":    {options: withAudits, passes: true, want: survives, test: inTurn(inAccident(inputBeforeAnElection), books{idempotent: true}.test)},
 	"input that is meant to be refused": {
 		options: withAudits, passes: true, want: survives, test: inTurn(inAccident(refusedInput), books{idempotent: true}.test),
 	},
@@ -124,6 +125,24 @@ func lateInput(_ *testing.T, c *minikafka.Cluster) {
 	c.WaitISR("audits", 0, leader.ID())
 	time.AfterFunc(time.Second, release)
 	c.Produce("audits", 0, minikafka.Values("second")...)
+}
+
+// inputBeforeAnElection writes to the topic audits, whose leader is replaced while it waits for its followers.
+func inputBeforeAnElection(t *testing.T, c *minikafka.Cluster) {
+	release := c.HoldReplication("audits", 0)
+	leader := c.Leader("audits", 0)
+	var election sync.WaitGroup
+	defer election.Wait()
+	election.Go(func() {
+		time.Sleep(time.Second)
+		leader.Shutdown()
+		release()
+		leader.Restart()
+	})
+	c.Produce("audits", 0, minikafka.Values("first")...)
+	if got := c.Records("audits"); len(got) != 1 {
+		t.Errorf("the topic has %v", got)
+	}
 }
 
 // refusedInput stops two brokers, and expects the topic audits to refuse a record at once. Another topic has no leader meanwhile.
