@@ -44,13 +44,13 @@ func (r *chaosRunner) breakLinks(s cluster.ChaosStep) (end func() error) {
 func (r *chaosRunner) breakController(s cluster.ChaosStep) (end func() error, err error) {
 	n := r.cluster.nodes.controllers[s.Node] // Controllers are numbered from 0.
 	if s.Kind == cluster.MishapPauseController {
-		return n.Resume, n.Pause()
+		return n.Resume, n.Abrupt().Pause()
 	}
 	// Restart would also wait for an active controller, which is the job of recover.
 	start := func() error {
 		return n.inTurnWithDeadline(func(context.Context) error { return n.start() })
 	}
-	return start, n.Crash()
+	return start, n.Abrupt().Crash()
 }
 
 func (r *chaosRunner) breakBroker(s cluster.ChaosStep) (end func() error, err error) {
@@ -58,7 +58,7 @@ func (r *chaosRunner) breakBroker(s cluster.ChaosStep) (end func() error, err er
 	nothing := func() error { return nil }
 	switch s.Kind {
 	case cluster.MishapPause:
-		return n.Resume, n.Pause()
+		return n.Resume, n.Abrupt().Pause()
 	case cluster.MishapReset:
 		if life := n.running(); life != nil {
 			life.CloseClientConnections()
@@ -82,11 +82,11 @@ func (r *chaosRunner) breakBroker(s cluster.ChaosStep) (end func() error, err er
 			return n.Restart()
 		}, nil
 	case cluster.MishapCrash:
-		return n.Restart, n.Crash()
+		return n.Restart, n.Abrupt().Crash()
 	case cluster.MishapPowerOff:
-		return n.Restart, n.PowerOff()
+		return n.Restart, n.Abrupt().PowerOff()
 	case cluster.MishapShutdown:
-		err := n.Shutdown()
+		err := n.Abrupt().Shutdown()
 		if n.running() == nil {
 			err = nil // The broker has ended, even if its leaderships could not be moved.
 		}

@@ -41,6 +41,7 @@ func (n *Node) Disk(d cluster.Disk) error {
 	if err := checkDisk(d); err != nil {
 		return err
 	}
+	n.cluster.beforeFault()
 	n.cluster.stage.Note("disk", n.ID(), "disk: %s", cmp.Or(d.String(), "works again"))
 	n.disk.set(d)
 	n.cluster.stage.Changed.Signal()

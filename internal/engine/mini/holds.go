@@ -13,6 +13,7 @@ func (c *Cluster) HoldReplication(topic string, partition int32) (release func()
 	if err != nil {
 		return nil, err
 	}
+	c.beforeFault()
 	return c.stage.NoteHold(topic, partition, c.holds.add(id)), nil
 }
 

@@ -25,6 +25,7 @@ func (c *Cluster) Split(nodes ...cluster.Node) error {
 	if len(side) == 0 || len(others) == 0 {
 		return fmt.Errorf("%w: Split: name some of the nodes, not %d of %d", cluster.ErrArgument, len(side), len(side)+len(others))
 	}
+	c.beforeFault()
 	c.stage.NoteSplit(nodes)
 	c.nodes.fabric.Split(side, others)
 	return nil
@@ -35,6 +36,7 @@ func (c *Cluster) Cut(from, to cluster.Node) error {
 	if err := c.link("Cut", from, to); err != nil {
 		return err
 	}
+	c.beforeFault()
 	c.stage.NoteCut(from, to)
 	c.nodes.fabric.Cut(nameOf(from), nameOf(to))
 	return nil
@@ -48,6 +50,7 @@ func (c *Cluster) Delay(from, to cluster.Node, d, jitter time.Duration) error {
 	if d < 0 || jitter < 0 {
 		return fmt.Errorf("%w: Delay: %v and %v must not be negative", cluster.ErrArgument, d, jitter)
 	}
+	c.beforeFault()
 	c.stage.NoteDelay(from, to, d)
 	c.nodes.fabric.Delay(nameOf(from), nameOf(to), d, jitter)
 	return nil
@@ -61,6 +64,7 @@ func (c *Cluster) Lose(from, to cluster.Node, share float64) error {
 	if !(share >= 0 && share <= 1) { // also NaN
 		return fmt.Errorf("%w: Lose: the share must be between 0 and 1, not %v", cluster.ErrArgument, share)
 	}
+	c.beforeFault()
 	c.stage.NoteLose(from, to, share)
 	c.nodes.fabric.Lose(nameOf(from), nameOf(to), share)
 	return nil

@@ -99,6 +99,7 @@ func (c *Cluster) RemoveBroker(id int32) error {
 	if len(rest) == 0 {
 		return fmt.Errorf("%w: %v is the only one", cluster.ErrArgument, n)
 	}
+	c.beforeFault()
 	ctx, cancel := c.deadline()
 	defer cancel()
 	if err := c.evacuate(ctx, n); err != nil {

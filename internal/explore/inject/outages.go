@@ -3,6 +3,7 @@ package inject
 import (
 	"errors"
 
+	"github.com/minikafka/minikafka/internal/engine"
 	"github.com/minikafka/minikafka/internal/explore/judge"
 )
 
@@ -10,7 +11,7 @@ import (
 func (s *Steps) CrashBrokers() (err error) {
 	s.gate.holdAll(false)
 	for _, broker := range s.env.Cluster.Brokers() {
-		err = errors.Join(err, broker.Crash())
+		err = errors.Join(err, engine.Abrupt(broker).Crash())
 	}
 	s.fault("all brokers went down")
 	s.Drop()

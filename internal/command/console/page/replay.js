@@ -35,7 +35,6 @@ export function replay(recording, now, audit) {
     steps.push(...standIns(dueAt(click, victims), victims), ...waits(clicks[i - 1], click))
     const step = stepOf(click, numbered)
     if (!step) return
-    if (breaks(step) && mayBeCopying(steps)) steps.push({ verb: 'status', args: [], note: 'This lets the followers copy, unless a fault holds them up.' })
     steps.push(step)
     if (step.verb === 'fault add') steps.push(...afterFault)
   })
@@ -59,12 +58,6 @@ export function whatIsMissing(f, { clicks }) {
 
 /** @param {Command} [command] */
 const arms = command => about.verbs.some(v => v.name === command?.verb && v.kind === 'accident')
-
-/** @param {Command} command */
-const breaks = command => about.verbs.some(v => v.name === command.verb && v.kind === 'fault')
-
-/** Whether followers may lack a write. Before a click, they have had the time to copy it. @param {Step[]} steps */
-const mayBeCopying = steps => steps.findLast(s => s.verb === 'status' || s.flags?.acks === '1')?.verb === 'produce'
 
 /** @param {Click[]} clicks @param {(command: Command) => boolean} makes */
 const idsOf = (clicks, makes) => clicks.flatMap(c => c.command && makes(c.command) ? c.result?.id ?? [] : [])
