@@ -116,6 +116,37 @@ class SharedTest {
         }
     }
 
+    static void loseABook(Minikafka kafka) {
+        kafka.accident(Accident.Kind.CRASH_BEFORE_REPLICATION, "orders", 0);
+        Map<String, Object> config = Map.of("bootstrap.servers", kafka.bootstrapServers(), "acks", "1");
+        try (var producer = new KafkaProducer<>(config, new StringSerializer(), new StringSerializer())) {
+            producer.send(new ProducerRecord<>("orders", "a book"));
+        }
+        kafka.run("accident", "wait");
+    }
+
+    static class SkipsAlone {
+        @RegisterExtension
+        final MinikafkaExtension kafka = new MinikafkaExtension("--topic=orders:1");
+
+        @Test
+        void losesAndSkips() {
+            loseABook(kafka);
+            throw new TestAbortedException();
+        }
+    }
+
+    @Test
+    void aSkippedTestAnswersForItsLossOnlyOnASharedCluster() {
+        try (var kafka = new Minikafka("--topic=orders:1")) {
+            var tests = TestLifecycle.of(kafka);
+            tests.beforeTest();
+            loseABook(kafka);
+            WrapperTest.assertFails("a book", () -> tests.afterTest(new TestAbortedException()));
+        }
+        Outcomes.require(0, Map.of(), SkipsAlone.class);
+    }
+
     @Test
     void anAbandonedRecordIsNamed() {
         PrintStream before = System.err;

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/minikafka/minikafka/internal/audit/auditor"
-	"github.com/minikafka/minikafka/internal/audit/basis"
+	"github.com/minikafka/minikafka/internal/base/lists"
 	"github.com/minikafka/minikafka/server/audit"
 )
 
@@ -40,7 +40,7 @@ func extrasIn(r *audit.Report) map[surplus]int64 {
 // see records that the test has got the findings of a report. The caller holds the lock.
 func (t *Test) see(r *audit.Report) {
 	t.passOn(r)
-	t.seenFailing = t.seenFailing.with(failingIn(r))
+	t.stage.tests.known = t.stage.tests.known.with(failingIn(r))
 	copies, extras := map[surplus]int64{}, extrasIn(r)
 	for _, f := range r.Duplicated() {
 		for _, record := range f.All {
@@ -59,44 +59,35 @@ func (t *Test) see(r *audit.Report) {
 	t.seenSurplus = union(t.seenSurplus, union(copies, extras))
 }
 
-// withoutSeen returns a report without the failing findings that any test has got.
-func (t *Test) withoutSeen(r *audit.Report) *audit.Report {
-	owner := t.stage.Owner()
-	unlock := t.lock()
-	known := t.stage.tests.past.seen.with(owner.seenFailing).with(t.seenFailing)
-	for other := range t.stage.tests.open {
-		known = known.with(other.seenFailing)
-	}
-	unlock()
-	return known.removeFrom(r)
-}
-
-// closeFindings keeps later tests from answering for the findings that this one has accepted, or that its calls of Sent have
-// decided. Without the calls, the audit also reports what they excuse, such as a lost record whose send has failed.
+// closeFindings keeps later tests from answering for the findings that this one has accepted, or that its calls of Sent have decided.
 func (t *Test) closeFindings(r *audit.Report) {
-	accepted, topics := t.Accepted(), t.SentTopics()
-	if len(r.Basis.Origins) == 0 || len(accepted)+len(topics) == 0 {
+	accepted := t.Accepted()
+	if len(r.Basis.Origins) == 0 || len(accepted)+len(t.SentTopics()) == 0 {
 		return
 	}
-	unlock := t.lock()
-	known := t.stage.tests.past.seen.with(t.seen)
-	unlock()
-	closed := *r
-	closed.Basis.Origins = basis.Origins{}
-	maps.Copy(closed.Basis.Origins, r.Only(topics...).Basis.Origins)
-	closed.Findings = nil
-	for _, f := range known.removeFrom(r).Findings {
-		switch {
-		case len(Unaccepted([]audit.Finding{f}, accepted)) == 0:
-			closed.Findings = append(closed.Findings, f)
-			maps.Copy(closed.Basis.Origins, f.Basis.Origins)
-		case f.Count > f.Basis.Identified: // It stays as a whole, because the next check fails anyway.
-			for origin := range f.Basis.Origins {
-				delete(closed.Basis.Origins, origin)
-			}
-		}
-	}
+	decided := t.decidedIn(r)
+	closed := t.notPassedOn(r)
+	closed.Findings = lists.Filter(closed.Findings, func(f audit.Finding) bool { return isAccepted(f, accepted) })
+	waived := seen{counts: originsOf(closed.Findings)}
+	closed.Basis.Origins = decided.with(waived).counts
 	defer t.lock()()
-	t.passOn(&closed)
-	t.seenFailing = t.seenFailing.with(seen{counts: closed.Basis.Origins})
+	t.passOn(closed)
+	t.stage.tests.known = t.stage.tests.known.with(decided)
+	t.stage.tests.waived = t.stage.tests.waived.with(waived)
+}
+
+// decidedIn returns what the test's calls of Sent decide in its own report. Without the calls, the audit also reports what they
+// excuse, such as a lost record whose send has failed.
+func (t *Test) decidedIn(r *audit.Report) seen {
+	decided := maps.Clone(r.Only(t.SentTopics()...).Basis.Origins)
+	// A finding with further records stays as a whole, because the next check fails anyway.
+	for origin := range originsOf(lists.Filter(t.notPassedOn(r).Findings, isUnpromised)) {
+		delete(decided, origin)
+	}
+	return seen{counts: decided}
+}
+
+func (t *Test) notPassedOn(r *audit.Report) *audit.Report {
+	defer t.lock()()
+	return t.stage.tests.past.seen.with(t.seen).removeFrom(r)
 }

@@ -24,6 +24,12 @@ func (v *Verdict) warn(format string, args ...any) {
 	v.Warnings = append(v.Warnings, "minikafka: "+fmt.Sprintf(format, args...))
 }
 
+// Warn adds a warning to the verdict of the next test that passes.
+func (s *Stage) Warn(text string) {
+	defer s.Owner().lock()()
+	s.tests.warnings = append(s.tests.warnings, "minikafka: "+text)
+}
+
 // NoteLeader records the broker that a test's wait for a leader has returned. If it is cut off from the
 // controller, the test has probably meant to wait for its successor.
 func (t *Test) NoteLeader(broker int32) {
@@ -62,6 +68,8 @@ func isEmpty(r *audit.Report) bool { return len(r.Producers)+len(r.Findings) == 
 func (t *Test) warnAtEnd(v *Verdict, expected []string, hasDoubts bool) {
 	unlock := t.lock()
 	cutOff, isInformed := t.cutOff, t.isInformed
+	v.Warnings = append(v.Warnings, t.stage.tests.warnings...)
+	t.stage.tests.warnings = nil
 	t.cutOff = nil
 	t.isInformed = true
 	unlock()
