@@ -77,6 +77,9 @@ func (c *conn) close() {
 // finish ends the connection behind the answer in progress, as the broker has ended its own: if it refuses a client, it
 // says why before it hangs up.
 func (c *conn) finish(err error) {
+	if l := c.proxy.leaders; l != nil && c.ctx.Err() == nil { // Otherwise the proxy has closed the connection.
+		l.noteHangUp(c.node.id)
+	}
 	if socket.Is(err, syscall.ECONNRESET) {
 		c.resetLater()
 	}

@@ -3,6 +3,7 @@ package proxy
 import (
 	"context"
 	"errors"
+	"fmt"
 	"maps"
 	"math"
 	"slices"
@@ -41,7 +42,9 @@ type leaders struct {
 	ended      map[int32]bool // those that somebody has ended: they may still answer for a moment
 	turn       int            // counts the times that a broker was asked
 	answeredIn map[int32]int  // the latest turn in which each broker has answered
+	hungUpIn   map[int32]int  // the first turn after each broker has last ended a client's connection, as it does in a crash
 	unsent     bool           // some records had acks=0
+	unchecked  []string       // the topics that were deleted before a new leader's log was compared
 }
 
 // followed is what is known of a partition.
@@ -57,7 +60,9 @@ type followed struct {
 	// asked is the same for the time before, until the leader has confirmed that it still leads.
 	since, asked int64
 	turn         int
-	served       int // the last turn in which the leader has answered
+	served       int  // the last turn in which the leader has answered
+	hasRecords   bool // Some were acknowledged.
+	isDoubtful   bool // Only the records in its log show whether a change of leader has lost some.
 }
 
 // reign is an epoch with its leader, -1 for none.
@@ -78,7 +83,7 @@ func newLeaders(p *Proxy) *leaders {
 	l := &leaders{
 		proxy: p, ledger: auditor.NewLedger(), topics: map[string]log.TopicID{}, counts: map[log.TopicID]int32{},
 		partitions: map[log.PartitionID]*followed{}, down: map[int32]bool{}, ended: map[int32]bool{}, answeredIn: map[int32]int{},
-		refusals: map[string]error{},
+		refusals: map[string]error{}, hungUpIn: map[int32]int{},
 	}
 	l.ledger.Outside = true
 	return l
@@ -234,7 +239,7 @@ func (l *leaders) learn(broker int32, m *kmsg.MetadataResponse, turn int) {
 		}
 		_, id := l.proxy.identify(*t.Topic, t.TopicID)
 		if old := l.topics[*t.Topic]; old != id {
-			l.counts[old] = 0 // deleted, and created again
+			l.drop(old) // deleted, and created again
 		}
 		l.topics[*t.Topic] = id
 		l.counts[id] = int32(len(t.Partitions))
@@ -252,14 +257,42 @@ func (l *leaders) learn(broker int32, m *kmsg.MetadataResponse, turn int) {
 	}
 }
 
-// forget notes that a topic was deleted, if the leader of one of its partitions says so.
+// forget notes that a topic was deleted, if the leader of one of its partitions says so, or can say nothing.
 func (l *leaders) forget(broker int32, topic string) {
 	id := l.topics[topic]
 	for n := range l.counts[id] {
-		if f := l.partitions[log.PartitionID{Topic: id, Partition: n}]; f != nil && f.reigns[f.epoch].leader == broker {
-			l.counts[id] = 0
+		f := l.partitions[log.PartitionID{Topic: id, Partition: n}]
+		if f != nil && (f.reigns[f.epoch].leader == broker || l.down[f.reigns[f.epoch].leader]) {
+			l.drop(id)
 		}
 	}
+}
+
+// drop stops following a deleted topic. Only the next leader's log shows a loss, so it warns if one may be hidden. Called with mu.
+func (l *leaders) drop(id log.TopicID) {
+	for n := range l.counts[id] {
+		f := l.partitions[log.PartitionID{Topic: id, Partition: n}]
+		if f == nil || !f.hasRecords || slices.Contains(l.unchecked, f.topic) {
+			continue
+		}
+		newest, _ := l.serves(f, 0)
+		old := f.reigns[f.epoch].leader
+		mayHaveCrashed := l.down[old] || f.served < l.hungUpIn[old]
+		if mayHaveCrashed || newest.leader != old || f.isDoubtful {
+			l.unchecked = append(l.unchecked, f.topic)
+			l.proxy.stage.Warn(fmt.Sprintf("the records of %q were not checked, because %s.\nKeep the topic until the test has ended.", f.topic, deletedEarly))
+		}
+	}
+	l.counts[id] = 0
+}
+
+const deletedEarly = "the topic was deleted after its leader had changed or failed"
+
+// noteHangUp records that a broker has ended a client's connection.
+func (l *leaders) noteHangUp(broker int32) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.hungUpIn[broker] = l.turn + 1
 }
 
 // followed returns a partition, and adds it the first time. Called with mu.
@@ -317,6 +350,7 @@ func (l *leaders) lead(id log.PartitionID, epoch int32, h auditor.History, end i
 		s.Unclean = len(before.isr) > 0 && !slices.Contains(before.isr, s.Broker)
 		if from := min(f.since, f.asked); doubtful && from < end {
 			s.Doubtful = [2]int64{from, end}
+			f.isDoubtful = true
 		}
 	}
 	l.ledger.Lead(s)

@@ -90,6 +90,9 @@ func (c *conn) retract() {
 // expect finds out who leads the partitions to which records are on their way, if the ledger does not
 // know them yet. Their broker may crash before it answers.
 func (l *leaders) expect(ctx context.Context, broker int32, r kmsg.Request) {
+	if _, deletes := r.(*kmsg.DeleteTopicsRequest); deletes {
+		l.hurry() // This is the last chance to hear of a new leader, but the request must not wait for it.
+	}
 	q, is := r.(*kmsg.ProduceRequest)
 	if l == nil || !is {
 		return
@@ -156,6 +159,7 @@ func (l *leaders) placed(broker int32, a *auditor.Append) bool {
 		a.Duplicate = true
 	}
 	f.since = min(f.since, a.First)
+	f.hasRecords = true
 	return true
 }
 

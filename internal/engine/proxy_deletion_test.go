@@ -1,0 +1,53 @@
+package engine_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/minikafka/minikafka"
+	"github.com/minikafka/minikafka/internal/testkit/faketest"
+)
+
+func TestDeletionBehindProxyHidesNoLoss(t *testing.T) {
+	t.Parallel()
+	for _, who := range []string{"the test", "a client", "somebody else"} {
+		for fate, isLost := range map[string]bool{"a loss": true, "no fault": false} {
+			t.Run(who+" deletes after "+fate, func(t *testing.T) {
+				t.Parallel()
+				c := minikafka.Start(t, minikafka.Brokers(3), minikafka.Topic("orders", 1))
+				c.Accept("lost")
+				user := &faketest.T{}
+				p := minikafka.Connect(user, c.Addrs()...)
+				client := proxied(t, p, kgo.RequiredAcks(kgo.LeaderAck()), kgo.DisableIdempotentWrite())
+				leader := c.Leader("orders", 0)
+				release := c.HoldReplication("orders", 0)
+				check(t, client.ProduceSync(t.Context(), kgo.StringRecord("a book")).FirstErr())
+				if isLost {
+					leader.Crash()
+				}
+				release()
+				switch who {
+				case "the test":
+					p.DeleteTopic("orders")
+				case "a client":
+					q := &kmsg.DeleteTopicsRequest{TimeoutMillis: 60_000, Topics: []kmsg.DeleteTopicsRequestTopic{{Topic: new("orders")}}}
+					resp, err := q.RequestWith(t.Context(), client.Broker(int(leader.ID()+1)%3))
+					check(t, err)
+					check(t, kerr.ErrorForCode(resp.Topics[0].ErrorCode))
+				default:
+					c.DeleteTopic("orders")
+				}
+				user.End()
+				log := strings.Join(user.Logs, "\n")
+				isTold := strings.Contains(user.Failure, "a book") || strings.Contains(log, `the records of "orders" were not checked`)
+				if isTold != isLost || (!isLost && user.Failure+log != "") {
+					t.Errorf("the test has failed with %q, and logged %q", user.Failure, log)
+				}
+			})
+		}
+	}
+}
