@@ -1,6 +1,8 @@
 // No runner or reporter hides a failure.
 const assert = require('node:assert')
 const { execFile } = require('node:child_process')
+const { writeFileSync } = require('node:fs')
+const { dirname, join } = require('node:path')
 const { test } = require('node:test')
 const { promisify } = require('node:util')
 const { compileFunction } = require('node:vm')
@@ -35,6 +37,17 @@ for (const [name, args] of Object.entries(runners)) {
 test('jest with fake timers fails for what a test drops', async () => {
   const args = runners.jest.map((arg) => arg.replace('PATTERN', 'dropped'))
   assert.match(await failureOf(...args, '--config={"fakeTimers": {"enableGlobally": true}}'), /never runs/)
+})
+
+test('vitest checks the calls of sent after the hooks of a file', async () => {
+  writeFileSync('unclosed.setup.mjs', "import 'minikafka'\nexport default () => {}")
+  const options = { include: ['node_shop/unclosed.mjs'], globalSetup: 'unclosed.setup.mjs', hookTimeout: 300_000, testTimeout: 300_000 }
+  writeFileSync('unclosed.config.mjs', `export default ${JSON.stringify({ test: options })}`)
+  const vitest = [join(dirname(require.resolve('vitest/package.json')), 'vitest.mjs'), 'run', '--config=unclosed.config.mjs']
+  const output = await failureOf(...vitest)
+  assert.match(output, /Lost: "order-003"/)
+  assert.doesNotMatch(output, /Lost: .*order-00[12]/)
+  await promisify(execFile)(process.execPath, [...vitest, '--testNamePattern=flush', '--sequence.hooks=list'], { timeout: 300_000 })
 })
 
 test('a test needs no source', () => {
