@@ -156,3 +156,21 @@ def test_runs_for_groups_are_announced_once(capsys: pytest.CaptureFixture[str]) 
 
     strictly(commits, "--topic=orders:1", "--skip=write-refused", "--accept=reordered")
     assert capsys.readouterr().err.count("planned runs have their accident in a consumer group") == 1
+
+
+@pytest.mark.filterwarnings("error")
+def test_consumer_is_told_once_that_it_is_never_restarted(capsys: pytest.CaptureFixture[str]) -> None:
+    def bills(kafka: minikafka.Cluster) -> None:
+        missing = {b"order-001", b"order-002"}
+        for order_id in sorted(missing):
+            kafka.produce("orders", order_id)
+        config = {"group.id": "billing", "auto.offset.reset": "earliest", "heartbeat.interval.ms": 200}
+        consumer = Consumer({"bootstrap.servers": kafka.bootstrap_servers, **config})
+        consumer.subscribe(["orders"])
+        while missing:
+            if message := consumer.poll(0.1):
+                missing.discard(message.value() or b"")
+        consumer.close()
+
+    minikafka.explore("--topic=orders:1", "--runs=1")(bills)()
+    assert capsys.readouterr().err.count("No accident kills or restarts the consumer") == 1
