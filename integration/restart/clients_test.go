@@ -57,7 +57,7 @@ func withFranzGo(ctx context.Context, brokers []string, commitsByClock bool, han
 }
 
 func withKafkaGo(ctx context.Context, brokers []string, commitsByClock bool, handle func(payment) error) error {
-	config := kafka.ReaderConfig{Brokers: brokers, GroupID: "billing", Topic: "payments", MaxWait: 100 * time.Millisecond}
+	config := kafka.ReaderConfig{Brokers: brokers, GroupID: "billing", Topic: "payments", MaxWait: time.Second}
 	if commitsByClock {
 		config.CommitInterval = commitInterval
 	}
