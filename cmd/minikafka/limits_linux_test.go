@@ -11,7 +11,6 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
@@ -77,26 +76,30 @@ func TestClusterSurvivesEndlessRequests(t *testing.T) {
 	p := newPlace(t)
 	socket := filepath.Join(p.dir, "control")
 	s := p.start(p.capped("serve", "--listen=127.0.0.1:0", "--brokers=1", "--control", socket))
-	var clients sync.WaitGroup
-	for range 2 {
+	part := bytes.Repeat([]byte("a"), 1<<20)
+	begin := func() (conn net.Conn, sent int) {
 		conn, err := net.Dial("unix", socket)
 		if err != nil {
 			t.Fatal(err)
 		}
+		t.Cleanup(func() { _ = conn.Close() })
 		_ = conn.SetDeadline(time.Now().Add(10 * patience))
-		clients.Go(func() {
-			defer conn.Close()
-			part := bytes.Repeat([]byte("a"), 1<<20)
-			sent, err := io.WriteString(conn, `{"verb":"status","args":["`)
-			for ; err == nil; sent += len(part) {
-				_, err = conn.Write(part)
-			}
-			if response, _ := io.ReadAll(conn); sent < limits.RecordsBytes || !bytes.Contains(response, []byte("1024 MiB")) {
-				t.Errorf("the response after %d bytes is %q: %.500s", sent, response, s.stderr)
-			}
-		})
+		sent, _ = io.WriteString(conn, `{"verb":"status","args":["`) // The next write reports an error.
+		return conn, sent
 	}
-	clients.Wait()
+	stalled, _ := begin() // It must hold up no other request.
+	if _, err := stalled.Write(bytes.Repeat(part, 8)); err != nil {
+		t.Fatal(err)
+	}
+	for range 2 {
+		conn, sent := begin()
+		for err := error(nil); err == nil; sent += len(part) {
+			_, err = conn.Write(part)
+		}
+		if response, _ := io.ReadAll(conn); sent < limits.RecordsBytes || !bytes.Contains(response, []byte("1024 MiB")) {
+			t.Fatalf("the response after %d bytes is %q: %.500s", sent, response, s.stderr)
+		}
+	}
 	p.must("topics", "create", "orders", "--control", socket)
 }
 
