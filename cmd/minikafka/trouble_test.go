@@ -17,7 +17,8 @@ func TestCommandsExplainTooFewInSyncReplicas(t *testing.T) {
 		}
 	}
 	const trouble = "bills/0 has 1 of the 2 in-sync replicas that min.insync.replicas requires, so acks=all is refused, " +
-		"and 2 records are unreadable: bring broker 1 back into the ISR, or lower min.insync.replicas"
+		"and 2 records are unreadable: bring broker 1 back into the ISR, or lower min.insync.replicas " +
+		"with minikafka topics alter bills --set min.insync.replicas=1"
 	for _, line := range []string{"status", "topics describe bills", "wait healthy"} {
 		if code, stdout, stderr := command(t, env, strings.Fields(line)...); code != 0 || !strings.Contains(stdout, trouble) {
 			t.Errorf("%s exits with %d, and prints %s%s", line, code, stdout, stderr)
@@ -40,6 +41,20 @@ func TestCommandsExplainTooFewInSyncReplicas(t *testing.T) {
 	if _, stdout, _ := command(t, env, "wait", "healthy"); stdout != "the cluster is healthy\n" {
 		t.Errorf("after the restart, wait healthy prints %s", stdout)
 	}
+}
+
+func TestWaitForNoLeader(t *testing.T) {
+	t.Parallel()
+	c := minikafka.Start(t, minikafka.Brokers(1), minikafka.Topic("orders", 1))
+	env := controlOf(t, c)
+	if code, _, stderr := command(t, env, "wait", "leader", "orders/0", "--none", "--timeout", "200ms"); code != exitFailed || !strings.Contains(stderr, "to have no leader") {
+		t.Errorf("with a leader, the wait exits with %d, and prints %s", code, stderr)
+	}
+	c.Broker(0).Pause()
+	if code, stdout, stderr := command(t, env, "wait", "leader", "orders/0", "--none"); code != 0 || stdout != "orders/0 has no leader\n" {
+		t.Errorf("after a pause, the wait exits with %d, and prints %s%s", code, stdout, stderr)
+	}
+	c.Broker(0).Resume()
 }
 
 func TestWaitHealthyNeedsARunningBroker(t *testing.T) {

@@ -54,8 +54,6 @@ test('the card stays with its group when the consumer stops, or the group is del
   assert.equal(await title.textContent(), 'shipping')
 
   await ui.see('.title', /shipping.*lag 1/)
-  await cluster.command('topics', 'empty', 'orders')
-  await ui.see('.title', /shipping.*lag 0/)
   await cluster.command('groups', 'delete', 'shipping')
   await ui.see('.note', 'This group has been deleted')
   assert.equal(await title.textContent(), 'shipping')

@@ -3,6 +3,7 @@ import { once } from 'node:events'
 import { createServer } from 'node:http'
 import { test } from 'node:test'
 import './actions.mjs'
+import './advice.mjs'
 import './copies.mjs'
 import './crowd.mjs'
 import './guide.mjs'
@@ -63,6 +64,9 @@ test('every fault and accident is a click, and runs as a test', async t => {
   const cluster = await start(t, 'serve', ...orders), ui = await open(t, cluster.url)
   /** @type {{name: string, kind?: string, undo?: string, args: {type: string}[]}[]} */
   const verbs = JSON.parse(await cluster.command('verbs', '--json'))
+  await ui.press('Write a record') // Without a record, a script with a place for a program fails.
+  await ui.page.getByLabel('acks').selectOption('all')
+  await ui.submit()
   await ui.page.getByText('Choose the target').press('Enter')
   await ui.page.getByLabel('outage').fill('1.5s')
   for (const { name } of verbs.filter(v => v.kind === 'accident')) await ui.arm(name.split(' ')[1])

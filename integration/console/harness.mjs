@@ -119,6 +119,7 @@ export async function open(t, url, timezoneId = 'UTC') {
     /** @param {string} kind */
     async arm(kind) {
       await Promise.all([page.waitForResponse(/api\/do/), page.locator('.accidents').getByText(kind, { exact: true }).click()])
+      await page.locator('#waiting p').first().waitFor({ state: 'detached' })
     },
     /** Fills in the open dialog, and submits it. @param {Record<string, string>} values */
     async submit(values = {}) {

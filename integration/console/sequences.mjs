@@ -82,6 +82,11 @@ async function trySequence(t, seed) {
   const verdict = await ui.verdict(), script = await ui.page.locator('dialog pre').innerText()
   const titles = await ui.page.locator('aside .finding h3').allTextContents()
   const shown = [...new Set(titles.map(title => title.replace(/^\S+ records? /, '')))].sort()
+  if (verdict.startsWith('The test writes no record')) {
+    const { code, output } = await run('sh', '-c', script)
+    assert.equal(code, 1, script + output)
+    return 'the script needs a program, as the dialog has said'
+  }
   if (!verdict.startsWith('On a new cluster')) {
     t.diagnostic(`${done.join(', ')}: ${verdict}`)
     return 'the dialog has said that it cannot'

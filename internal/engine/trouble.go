@@ -10,36 +10,72 @@ import (
 	"github.com/minikafka/minikafka/server/cluster"
 )
 
+// Outage says which of the nodes that a partition depends on are missing.
+type Outage struct {
+	// Brokers are its replicas that are down, paused or cut off from the controller.
+	Brokers []int32
+	// Controllers names the controllers that must return before any election, such as "the controller". It is "" if none must.
+	Controllers string
+}
+
 // Diagnose sets the fields Unreadable and Trouble of a partition from its other fields.
-func Diagnose(p *cluster.PartitionState) {
+func Diagnose(p *cluster.PartitionState, o Outage) {
 	switch {
 	case p.Leader < 0:
-		p.Trouble = fmt.Sprintf("%s/%d has no leader, so it can be neither written nor read: %s, or elect an unclean leader, which may lose records",
-			p.Topic, p.Partition, repairOfLeader(p))
+		p.Trouble = fmt.Sprintf("%s/%d has no leader, so it can be neither written nor read: %s", p.Topic, p.Partition, repairOfLeader(p, o))
+	case o.Controllers != "" && (p.HighWatermark < 0 || slices.Contains(o.Brokers, p.Leader)):
+		p.Trouble = fmt.Sprintf("%s/%d has no leader that responds, and no controller is active, so it can be neither written nor read: %s",
+			p.Topic, p.Partition, repairOfLeader(p, o))
 	case len(p.ISR) < p.MinISR:
 		if len(p.ISR) < len(p.Replicas) && p.HighWatermark >= 0 {
 			p.Unreadable = max(0, p.Log(p.Leader).LogEnd-p.HighWatermark)
 		}
-		p.Trouble = fmt.Sprintf("%s/%d has %d of the %d in-sync replicas that min.insync.replicas requires, so acks=all is refused%s: %s, or lower min.insync.replicas",
-			p.Topic, p.Partition, len(p.ISR), p.MinISR, unreadable(p), repairOfISR(p))
+		p.Trouble = fmt.Sprintf("%s/%d has %d of the %d in-sync replicas that min.insync.replicas requires, so acks=all is refused%s: %s, "+
+			"or lower min.insync.replicas with minikafka topics alter %[1]s --set min.insync.replicas=%[3]d",
+			p.Topic, p.Partition, len(p.ISR), p.MinISR, unreadable(p.Unreadable), repairOfISR(p))
 	}
 }
 
-func unreadable(p *cluster.PartitionState) string {
-	switch {
-	case p.HighWatermark < 0: // The leader does not respond.
+func unreadable(records int64) string {
+	switch records {
+	case 0:
 		return ""
-	case p.Unreadable == 1:
+	case 1:
 		return ", and 1 record is unreadable"
 	}
-	return fmt.Sprintf(", and %d records are unreadable", p.Unreadable)
+	return fmt.Sprintf(", and %d records are unreadable", records)
 }
 
-func repairOfLeader(p *cluster.PartitionState) string {
-	if electable := slices.Concat(p.ISR, p.ELR); len(electable) > 0 {
-		return "bring back " + someBrokers(1, electable)
+func repairOfLeader(p *cluster.PartitionState, o Outage) string {
+	brokers := brokersForElection(p, o)
+	switch {
+	case o.Controllers != "" && brokers == "":
+		return "bring back " + o.Controllers
+	case o.Controllers != "":
+		return "bring back " + o.Controllers + " and " + brokers
+	case brokers == "":
+		return "wait for the election, or repair the disks and links of its brokers"
+	case len(p.Replicas) == 1:
+		return "bring back " + brokers + ", which has its only replica"
+	case len(o.Brokers) == len(p.Replicas): // Even an unclean election needs a running replica.
+		return "bring back " + brokers
 	}
-	return "bring back " + someBrokers(len(p.Replicas), p.Replicas)
+	return "bring back " + brokers + ", or elect an unclean leader, which may lose records"
+}
+
+// brokersForElection names the brokers whose return gives a partition a leader, or returns "" if none is missing.
+//
+// One member of the ELR may not be enough, because a broker leaves the ELR when it returns from a crash. The controller
+// then waits until the ELR is empty, and elects the last known leader.
+func brokersForElection(p *cluster.PartitionState, o Outage) string {
+	canTakeOver := func(id int32) bool { return p.Leader >= 0 && !slices.Contains(o.Brokers, id) && p.Log(id).LogEnd >= 0 }
+	candidates := slices.Concat(p.ISR, p.ELR, p.LastKnownELR)
+	isNeeded := func(id int32) bool { return len(candidates) == 0 || slices.Contains(candidates, id) }
+	missing := lists.Filter(o.Brokers, isNeeded)
+	if len(missing) == 0 || slices.ContainsFunc(p.ISR, canTakeOver) {
+		return ""
+	}
+	return someBrokers(len(missing), missing)
 }
 
 func repairOfISR(p *cluster.PartitionState) string {

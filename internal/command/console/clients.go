@@ -16,7 +16,7 @@ import (
 // maxClients is how many producers or groups the page gets. Its filter reaches the others.
 const maxClients = 200
 
-type listQuery struct{ Filter string }
+type listQuery struct{ Filter, Chosen string }
 
 // matches reports whether each word of the filter is in one of the names, in any case.
 func (q listQuery) matches(names ...string) bool {
@@ -37,7 +37,7 @@ func (v views) groups(ctx context.Context, q listQuery) (object, error) {
 		}
 		return q.matches(names...)
 	}
-	groups, total, err := v.executor.FirstGroups(ctx, maxClients, matches)
+	groups, total, err := v.executor.FirstGroups(ctx, maxClients, q.Chosen, matches)
 	return object{"groups": groups, "total": total}, err
 }
 

@@ -88,9 +88,8 @@ func TestOnlyThePageChangesTheCluster(t *testing.T) {
 			t.Fatalf("%+v: %s, want %d; headers %v; the broker is %s", r, resp.Status, want, resp.Header, c.Broker(0).State())
 		}
 	}
-	if _, answer := (request{"POST", do, "", own}).send(t, crash); c.Broker(0).State() != minikafka.Crashed {
-		t.Errorf("the page cannot crash a broker: %s", answer)
-	}
+	_, answer := (request{"POST", do, "", own}).send(t, crash)
+	c.Wait("the crash that has the response "+string(answer), func() bool { return c.Broker(0).State() == minikafka.Crashed })
 }
 
 func TestLargeRequestNamesTheLimit(t *testing.T) {

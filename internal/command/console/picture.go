@@ -134,12 +134,8 @@ func (p *picture) addCells(stage *engine.Stage) {
 	if p.Partition == nil {
 		return
 	}
-	var first int64
 	for _, l := range p.Partition.Logs {
-		first = max(first, l.LogEnd-pictureRows)
-	}
-	for _, l := range p.Partition.Logs {
-		from := max(first, l.LogStart)
+		from := max(l.LogEnd-pictureRows, l.LogStart)
 		if stage.Can(engine.SeeInside) && from < l.LogEnd {
 			p.Cells[l.Broker] = cells(stage.Peek(l.Broker, p.Partition.Topic, p.Partition.Partition), from, l.LogEnd)
 		}

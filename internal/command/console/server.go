@@ -20,6 +20,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -96,13 +97,13 @@ func (s *Server) KeepToken(dir string) error {
 // Serve shows a cluster in the background, until Close. The executor is that of the control socket.
 // Copied tests get their setup from the options with which the cluster was started.
 func (s *Server) Serve(c cluster.Cluster, e *control.Executor, o cluster.Options) {
-	v := views{c, engine.Of(c), e, setupOf(o), rand.Text(), new(atomic.Pointer[[]audit.Total])}
+	v := views{c, engine.Of(c), e, setupOf(o), rand.Text(), new(atomic.Pointer[[]audit.Total]), new(sync.Map)}
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /{token}/{$}", serveFile)
 	mux.HandleFunc("GET /{token}/{file}", serveFile)
 	for name, handler := range map[string]http.Handler{
 		"about": answer(v.about), "status": answer(v.status), "picture": answer(v.picture), "records": answer(v.records),
-		"configs": answer(v.configs), "sizes": answer(v.sizes), "audit": answer(v.audit), "do": answer(v.do),
+		"configs": answer(v.configs), "sizes": answer(v.sizes), "audit": answer(v.audit), "do": answer(v.do), "outcome": answer(v.outcome),
 		"search": answer(v.search), "value": answer(v.value), "recheck": answer(v.recheck), "partition": answer(v.partition),
 		"groups": answer(v.groups), "producers": answer(v.producers), "stopped": answer(v.stopped), "rehearse": answer(v.rehearse),
 	} {

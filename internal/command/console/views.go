@@ -2,9 +2,11 @@ package console
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"maps"
 	"slices"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -28,6 +30,8 @@ type views struct {
 	run      string // differs at each start, so that an open page notices a restart
 	// audited are the producers of the latest audit, which knows their acks.
 	audited *atomic.Pointer[[]audit.Total]
+	// waiting has a channel for the outcome of each click that has a ticket.
+	waiting *sync.Map
 }
 
 type object = map[string]any
@@ -44,17 +48,51 @@ func (v views) about(context.Context, struct{}) (object, error) {
 	return object{"verbs": verbs, "help": help, "setup": v.setup, "run": v.run}, nil
 }
 
-// outcome is the response to a click, and the time at which it was ready.
+// ticketAfter is how long a click may occupy a connection. A browser has only six, and needs one for the repair that a click waits for.
+const ticketAfter = time.Second
+
+// outcome is the response to a click, and the time at which it was ready. If the click still waits, it has only a ticket.
 type outcome struct {
 	control.Response
-	TimeMs int64 `json:"time_ms"`
+	TimeMs int64  `json:"time_ms"`
+	Ticket string `json:"ticket,omitempty"`
 }
 
-func (v views) do(ctx context.Context, req control.Request) (outcome, error) {
+// do carries out a click, even if the page is closed meanwhile.
+func (v views) do(_ context.Context, req control.Request) (outcome, error) {
 	if req.Verb == "topics delete" && slices.ContainsFunc(req.Args, broker.InternalTopic) {
 		return outcome{}, errors.New("an internal topic cannot be deleted: it has the state of groups or transactions")
 	}
-	return outcome{v.executor.Do(req.WithContext(ctx)), time.Now().UnixMilli()}, nil
+	if req.Verb == "groups reset" && len(req.Args) > 0 { // The command would create the group.
+		if g, err := v.cluster.Group(req.Args[0]); err == nil && g.State == cluster.DeadGroup {
+			return outcome{}, errors.New("this group has been deleted")
+		}
+	}
+	done := make(chan outcome, 1)
+	go func() { done <- outcome{Response: v.executor.Do(req), TimeMs: time.Now().UnixMilli()} }()
+	select {
+	case o := <-done:
+		return o, nil
+	case <-time.After(ticketAfter):
+		ticket := rand.Text()
+		v.waiting.Store(ticket, done)
+		return outcome{Ticket: ticket}, nil
+	}
+}
+
+// outcome returns the outcome of a click once, or else its ticket. It does not wait.
+func (v views) outcome(_ context.Context, q struct{ Ticket string }) (outcome, error) {
+	done, isKnown := v.waiting.Load(q.Ticket)
+	if !isKnown {
+		return outcome{}, errors.New("the cluster has been restarted, so the outcome is unknown")
+	}
+	select {
+	case o := <-done.(chan outcome):
+		v.waiting.Delete(q.Ticket)
+		return o, nil
+	default:
+		return outcome{Ticket: q.Ticket}, nil
+	}
 }
 
 // status has the time of the audit's clock, which may not be the browser's.

@@ -3,6 +3,7 @@ package control
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"github.com/minikafka/minikafka/internal/audit/lag"
 	"github.com/minikafka/minikafka/server/cluster"
@@ -20,7 +21,9 @@ type partitionLag struct {
 	groupOffset
 	HighWatermark int64 `json:"high_watermark"`
 	Lag           int64 `json:"lag"`
-	text          string
+	// Note says why the lag is unknown, or what keeps records from the group.
+	Note string `json:"note,omitempty"`
+	text string
 }
 
 func describeGroup(c cluster.Cluster, id string) (groupResult, error) {
@@ -38,7 +41,9 @@ func withLag(c cluster.Cluster, g cluster.GroupState) groupResult {
 			end := max(highWatermark, s.Log(s.Leader).LogEnd)
 			p.Log = &lag.Log{Start: s.LogStart, LastStable: highWatermark, HighWatermark: highWatermark, End: end}
 		}
-		result.Lag = append(result.Lag, partitionLag{o, highWatermark, p.Lag(), p.String()})
+		text := p.String()
+		_, note, _ := strings.Cut(text, "; ")
+		result.Lag = append(result.Lag, partitionLag{o, highWatermark, p.Lag(), note, text})
 	}
 	return result
 }

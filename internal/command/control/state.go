@@ -66,22 +66,23 @@ func (e *Executor) listIDs(ctx context.Context, what string, list func(*engine.S
 }
 
 // FirstGroups describes up to limit groups that match, as the command groups does, and counts all groups. Those with members come first.
-func (e *Executor) FirstGroups(ctx context.Context, limit int, matches func(cluster.GroupState) bool) (groups any, total int, err error) {
+// The limit does not apply to the chosen group.
+func (e *Executor) FirstGroups(ctx context.Context, limit int, chosen string, matches func(cluster.GroupState) bool) (groups any, total int, err error) {
 	ids, err := e.listIDs(ctx, "groups", (*engine.Stage).GroupIDsActiveFirst)
 	if err != nil {
 		return nil, 0, err
 	}
 	first := []groupResult{}
 	for _, id := range ids {
+		if len(first) >= limit && id != chosen {
+			continue
+		}
 		g, err := e.cluster.Group(id)
 		if err := cmp.Or(engine.UnlessForbidden(err), ctx.Err()); err != nil {
 			return nil, 0, err
 		}
 		if g.State != cluster.DeadGroup && matches(g) {
 			first = append(first, withLag(e.cluster, g))
-		}
-		if len(first) == limit {
-			break
 		}
 	}
 	return first, len(ids), nil

@@ -47,8 +47,20 @@ func (e *Executor) waitHealthy(req Request) (string, any, error) {
 	return text, healthResult{req.Verb, troubled}, nil
 }
 
-// waitLeader waits for a leader of a partition.
+func waitLeaderFlags(flags *pflag.FlagSet, req *Request) {
+	timeoutFlag(flags, req)
+	flags.BoolVar(&req.NoLeader, "none", false, "wait until the partition has no leader, as an unclean election requires")
+}
+
+// waitLeader waits for a leader of a partition, or until it has none.
 func (e *Executor) waitLeader(req Request, topic string, partition int32) (string, any, error) {
+	if req.NoLeader {
+		err := e.stage.Await(req.Context(), req.Args[0]+" to have no leader", func() bool {
+			p, err := e.cluster.Partition(topic, partition)
+			return err == nil && p.Leader < 0
+		})
+		return req.Args[0] + " has no leader", result{Verb: req.Verb, Leader: new(int32(-1))}, err
+	}
 	leader, err := e.cluster.WaitLeaderContext(req.Context(), topic, partition)
 	if err != nil {
 		return "", nil, err

@@ -117,12 +117,15 @@ func (c *Cluster) partitions(ctx context.Context, m *kmsg.MetadataResponse) []cl
 	}
 	minISRs := c.minISRs(ctx, m)
 	asking.Wait()
+	isDown := func(id int32) bool {
+		return !slices.ContainsFunc(m.Brokers, func(b kmsg.MetadataResponseBroker) bool { return b.NodeID == id })
+	}
 	for i, s := range all {
 		leader := s.Log(s.Leader)
 		all[i].HighWatermark = leader.HighWatermark
 		all[i].LogStart = leader.LogStart
 		all[i].MinISR = min(minISRs[s.Topic], len(s.Replicas))
-		engine.Diagnose(&all[i])
+		engine.Diagnose(&all[i], engine.Outage{Brokers: lists.Filter(s.Replicas, isDown)})
 	}
 	return all
 }

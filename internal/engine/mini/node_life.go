@@ -174,7 +174,7 @@ func (n *Node) end(ctx context.Context, how cluster.State) error {
 	}
 	n.mu.Unlock()
 	n.cluster.stage.Changed.Signal()
-	if broker != nil {
+	if broker != nil || !n.cluster.isClosed() {
 		n.audit(how)
 	}
 	var err error
@@ -256,8 +256,10 @@ func (n *Node) pause(paused bool) error {
 		n.audit(cluster.Running)
 		broker.Resume()
 	case controller != nil && paused:
+		n.audit(cluster.Paused)
 		n.cluster.nodes.fabric.Pause(n.name)
 	case controller != nil:
+		n.audit(cluster.Running)
 		n.cluster.nodes.fabric.Resume(n.name)
 	default:
 		return n.notRunning()

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/minikafka/minikafka/election"
+	"github.com/minikafka/minikafka/internal/base/lists"
 	"github.com/minikafka/minikafka/internal/engine"
 	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/server/cluster"
@@ -106,6 +107,21 @@ func (c *Cluster) partitionState(image *election.Image, topic string, id log.Par
 		}
 		s.Logs = append(s.Logs, l)
 	}
-	engine.Diagnose(&s)
+	engine.Diagnose(&s, c.nodes.outage(p.Replicas))
 	return s
+}
+
+// outage returns the nodes that some replicas lack.
+func (ns *nodeSet) outage(replicas []int32) engine.Outage {
+	hasQuorum := ns.quorum()
+	isAway := func(id int32) bool { return !ns.isUp(id) || (hasQuorum && !ns.isElectable(id)) }
+	o := engine.Outage{Brokers: lists.Filter(replicas, isAway)}
+	switch {
+	case hasQuorum:
+	case len(ns.controllers) == 1:
+		o.Controllers = "the controller"
+	default:
+		o.Controllers = "a majority of the controllers"
+	}
+	return o
 }

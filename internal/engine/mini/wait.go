@@ -86,7 +86,7 @@ func (e noLeader) Error() string {
 		return why[0] + ", and it has the partition's only replica. " + engine.NeedsReplicas
 	}
 	return strings.Join(why, ", ") + ". Only an in-sync replica can lead, and followers that are held or slow for " +
-		"replica.lag.time.max.ms are not in sync. Bring the last leader back, or elect an unclean one"
+		"replica.lag.time.max.ms are not in sync. Bring back all brokers that were last in sync, or elect an unclean leader"
 }
 
 // WaitISR implements [cluster.Cluster].

@@ -124,7 +124,7 @@ var explanations = []explanation{
 	{
 		requests: []kmsg.Key{kmsg.Metadata}, err: kerr.LeaderNotAvailable, mayPass: true, details: replicas,
 		what:   "a client keeps finding a partition without a leader",
-		remedy: "bring back the broker that has led it last, or elect an unclean leader if it has more than one replica",
+		remedy: "bring back all brokers that were last in sync, or elect an unclean leader if it has more than one replica",
 	},
 	{
 		requests: []kmsg.Key{kmsg.FindCoordinator}, err: kerr.CoordinatorNotAvailable, mayPass: true, applies: lacksInternalTopic,

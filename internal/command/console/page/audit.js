@@ -2,8 +2,11 @@
 
 import { api } from './api.js'
 import { badge, button, card, explain, h, note } from './dom.js'
-import { acksOf, count, dateTime, nameOf, preview, toTheSecond, zone } from './format.js'
-import { allDown, go, loops, state } from './state.js'
+import { acksOf, count, dateTime, nameOf, number, preview, toTheSecond, zone } from './format.js'
+import { allDown, go, lacksLeader, loops, state } from './state.js'
+
+/** The client id of the page's writes. */
+export const ownClient = 'minikafka'
 
 /** When the last audit has begun and ended, and when the page has last heard of trouble. */
 let beganMs = 0, lastMs = 0, troubleMs = 0
@@ -47,6 +50,8 @@ function verdict({ findings, limits, to }) {
   const reason = doubt()
   if (reason) return h('p.finding.warn', {}, `${reason} The last one, at ${toTheSecond(to)}, found ${findings.length === 0 ? 'nothing.' : 'this:'}`)
   if (!findings.every(isHarmless)) return null
+  const leaderless = [...state.topics.values()].flat().find(lacksLeader)
+  if (leaderless && findings.length === 0) return h('p.finding.warn', {}, `No findings, but ${nameOf(leaderless)} has no leader.`)
   if (limits?.length) return h('p.finding.warn', {}, findings.length === 0 ? 'No findings, but not everything was judged.' : 'Not everything was judged.')
   return h('p.finding.good', {}, 'Nothing lost, duplicated or reordered.')
 }
@@ -60,7 +65,7 @@ export function auditCard() {
     redelivered > 0 && note(`${count(redelivered, 'record')} ${redelivered === 1 ? 'was' : 'were'} delivered again, which is normal when consumers restart.`),
     more > 0 && note(`${count(more, 'more finding')}: see minikafka audit --html.`),
     limits?.map(limit => note(limit)),
-    note(`${count(acknowledged, 'record')} acknowledged by ${toTheSecond(to)}`))
+    note(`${acknowledged > 0 ? count(acknowledged, 'record') : 'No record'} acknowledged by ${toTheSecond(to)}`))
 }
 
 /** @param {Finding} f */
@@ -69,15 +74,18 @@ export const isHarmless = f => f.kind === 'unavailable'
 /** @param {Finding} f */
 function finding(f) {
   const open = () => go({ tab: 'Cluster', topic: f.topic, partition: Math.max(0, f.partition) })
+  const unlisted = f.count - (f.records?.length ?? 0)
+  const applies = (/** @type {string} */ step) => f.producer?.client_id !== ownClient || !step.includes('your code')
   return h(`article.finding.${isHarmless(f) ? 'warn' : 'bad'}`, {},
     h('h3', {}, `${count(f.count, 'record')} ${f.kind} `, f.topic && button(nameOf(f), open, { class: 'link' })),
     f.records?.map(r => h('div.cell', { title: preview(r.Value) },
       h('span', {}, r.Key && `${preview(r.Key)} = `, r.Value === null ? h('i', {}, 'tombstone') : preview(r.Value)),
       r.Offset >= 0 && h('small', {}, `offset ${r.Offset}`))),
+    unlisted > 0 && unlisted < f.count && note(`and ${number(unlisted)} more`),
     h('p', {}, f.cause),
     f.producer && h('p', {}, badge(f.producer.client_id), ' ', badge(`acks=${acksOf(f.producer)}`)),
     f.group && h('p', {}, badge(`group ${f.group}`)),
-    f.remedy?.split('\n').map(step => h('p', {}, h('b', {}, step))))
+    f.remedy?.split('\n').filter(applies).map(step => h('p', {}, h('b', {}, step))))
 }
 
 export function timelineCard() {

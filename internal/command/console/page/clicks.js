@@ -40,7 +40,7 @@ async function perform(command, send, success) {
   try {
     const { error, text = '' } = await send()
     if (error) throw new Error(reword(error))
-    toast(success ?? brief(text))
+    toast(success ?? brief(text.replaceAll('\n', '; ')))
   } finally {
     waiting.delete(id)
     show()
@@ -48,9 +48,19 @@ async function perform(command, send, success) {
   }
 }
 
+/** Sends a command. If it has to wait, the page keeps asking for its outcome, so that it occupies no connection. @param {Command} command */
+async function carryOut(command) {
+  let response = await api('do', command)
+  while (response.ticket) {
+    await new Promise(resolve => setTimeout(resolve, 200))
+    response = await api('outcome', { ticket: response.ticket })
+  }
+  return response
+}
+
 /** Carries out a click, and records it if it may have had an effect. @param {Command} command */
 export const click = command => perform(command, async () => {
-  const before = await moment(command), response = await api('do', command)
+  const before = await moment(command), response = await carryOut(command)
   // A write that has failed may be in a log. Other codes say that it has reached no leader.
   const failed = command.verb === 'produce' && response.code === 'failed'
   if (failed || !response.error) {
@@ -62,7 +72,7 @@ export const click = command => perform(command, async () => {
 
 /** Carries out a click that tests do not repeat. @param {Command} command @param {string} [success] */
 export async function tidy(command, success) {
-  await perform(command, () => api('do', command), success)
+  await perform(command, () => carryOut(command), success)
   loops.tab.restart()
 }
 

@@ -3,7 +3,7 @@
 import { api } from './api.js'
 import { tidy } from './clicks.js'
 import { ask, badge, button, card, field, h, note, patch, select, table } from './dom.js'
-import { acksOf, count, nameOf, number, zone } from './format.js'
+import { acksOf, count, nameOf, number, timeOf, zone } from './format.js'
 import { filterField, filterOf, list } from './lists.js'
 import { loops, redraw, state } from './state.js'
 
@@ -13,7 +13,8 @@ const maxRows = 100
 let listed = { groups: [], total: 0 }
 /** Whether the coordinators have responded since the tab was opened. */
 let isListed = false
-let chosenGroup = ''
+/** The group that the user has chosen, and the one on the card. They differ while a filter hides the first. */
+let chosenGroup = sessionStorage.getItem('group') ?? '', shownGroup = chosenGroup
 /** The filter of the last list. */
 let listedFor = ''
 /** @type {Answers['producers'] | undefined} */
@@ -35,10 +36,11 @@ export const groupsTab = {
   /** @param {AbortSignal} signal */
   async load(signal) {
     const filter = filterOf('group')
-    listed = await api('groups', { filter }, signal)
-    // Only the user changes the choice, with a click or with a filter.
-    const isFilteredOut = filter !== listedFor && !listed.groups.some(group => group.id === chosenGroup)
-    if (!chosenGroup || isFilteredOut) chosenGroup = listed.groups.at(0)?.id ?? chosenGroup
+    listed = await api('groups', { filter, chosen: chosenGroup || shownGroup }, signal)
+    // Only the user changes the card, with a click or with a filter.
+    const ids = listed.groups.map(group => group.id)
+    if (!shownGroup || filter !== listedFor) shownGroup = [chosenGroup, shownGroup].find(id => ids.includes(id)) ?? ids[0] ?? shownGroup
+    sessionStorage.setItem('group', chosenGroup || shownGroup)
     listedFor = filter
     isListed = true
     return restMs(listed.total)
@@ -49,27 +51,26 @@ export const groupsTab = {
 const topicsOf = group => [...new Set([...group.offsets.map(o => o.topic), ...group.members.flatMap(m => Object.keys(m.assigned ?? {}))])]
 
 /**
- * The partitions of a group's topics, the furthest behind first. Without a commit, all records may be unread.
- * A number is -1 if it is unknown.
+ * The partitions of a group's topics, the furthest behind first. The lags are those of the command groups. Without a commit,
+ * all records may be unread. A number is -1 if it is unknown.
  * @param {Group} group
  */
 function positions(group) {
   const committed = new Map(group.lag.filter(p => p.offset >= 0).map(p => [nameOf(p), p]))
-  const commits = group.type !== 'share'
-  return topicsOf(group).flatMap(topic => state.topics.get(topic) ?? []).map(p => {
-    const records = commits && p.high_watermark >= 0 ? p.high_watermark - p.log_start : -1
-    const { offset, high_watermark: end, lag } = committed.get(nameOf(p)) ?? { offset: -1, high_watermark: p.high_watermark, lag: records }
-    return { name: nameOf(p), offset, end, lag: p.high_watermark < 0 ? lag : Math.min(lag, end - p.log_start) } // Deleted records are no lag.
-  }).sort((a, b) => b.lag - a.lag)
+  const others = topicsOf(group).flatMap(topic => state.topics.get(topic) ?? []).filter(p => !committed.has(nameOf(p))).map(p =>
+    ({ ...p, offset: -1, lag: group.type !== 'share' && p.high_watermark >= 0 ? p.high_watermark - p.log_start : -1 }))
+  return [...committed.values(), ...others].sort((a, b) => b.lag - a.lag)
 }
 
 /** @param {Group} group */
 function lagBadges(group) {
-  const known = positions(group).filter(p => p.lag >= 0)
+  const all = positions(group), known = all.filter(p => p.lag >= 0), unknown = group.type === 'share' ? 0 : all.length - known.length
   const committed = known.filter(p => p.offset >= 0), others = known.filter(p => p.offset < 0 && p.lag > 0)
   const sum = (/** @type {{lag: number}[]} */ some) => some.reduce((total, p) => total + p.lag, 0)
+  const showsSum = committed.length > 0 && (unknown === 0 || sum(committed) > 0)
   return [
-    committed.length > 0 && badge(`lag ${number(sum(committed))}`, sum(known) > 0 ? 'warn' : 'good'), ' ',
+    showsSum && badge(`lag ${number(sum(committed))}`, sum(known) > 0 ? 'warn' : 'good'), ' ',
+    unknown > 0 && badge(`lag unknown in ${count(unknown, 'partition')}`, 'warn'), ' ',
     others.length > 0 && badge(`${count(sum(others), 'record')} in ${count(others.length, 'partition')} without a commit`, 'warn'),
   ]
 }
@@ -80,23 +81,25 @@ const stateBadge = group => badge(group.state || 'no coordinator', group.state =
 /** Lists the groups, and shows the chosen one. */
 function groupCards() {
   const shown = listed.groups
-  const chosen = shown.find(group => group.id === chosenGroup)
+  const chosen = shown.find(group => group.id === shownGroup)
   const choose = (/** @type {Group} */ group) => {
-    chosenGroup = group.id
+    shownGroup = chosenGroup = group.id
+    sessionStorage.setItem('group', group.id)
     redraw()
   }
   return [
     card('Groups', filterField('group', 'a group or its topic', reload), list('group', listed.total, ['Group', 'State', 'Members', 'Lag'], shown.map(group => [
       button(group.id, () => choose(group), { class: 'link', 'aria-current': group === chosen }), stateBadge(group), group.members.length, lagBadges(group),
     ])), Boolean(loops.tab.error) && note('This list may be out of date, because the last request for it has failed.')),
-    chosen ? groupCard(chosen) : card(chosenGroup, null, note('This group has been deleted, or the list leaves it out. Choose a group, or change the filter.')),
+    chosen ? groupCard(chosen) : card(shownGroup, null, note('This group has been deleted, or the list leaves it out. Choose a group, or change the filter.')),
   ]
 }
 
-/** @param {ReturnType<positions>[number]} p */
-function positionRow({ name, offset, end, lag }) {
+/** @param {Group['lag'][number]} p */
+function positionRow(p) {
   const known = (/** @type {number} */ n) => n < 0 ? '–' : number(n)
-  return [name, known(offset), known(end), offset < 0 && lag > 0 ? `up to ${number(lag)}` : known(lag)]
+  const lag = p.offset < 0 && p.lag > 0 ? `up to ${number(p.lag)}` : known(p.lag)
+  return [nameOf(p), known(p.offset), known(p.high_watermark), [lag, p.note && h('small', {}, ` (${p.note})`)]]
 }
 
 /** @param {Group} group */
@@ -119,19 +122,18 @@ function groupCard(group) {
 
 /** @param {Group} group */
 function resetOffsets(group) {
-  const topics = [...new Set(group.offsets.map(o => o.topic))]
   const where = h('div')
   /** @type {Record<string, () => Child>} */
   const inputs = {
-    offset: () => field('Offset', h('input', { name: 'at', type: 'number', min: 0, step: 1, required: true })),
+    offset: () => field('Offset', h('input', { name: 'at', type: 'number', min: 0, max: Number.MAX_SAFE_INTEGER, step: 1, required: true })),
     time: () => field('Time', h('input', { name: 'at', type: 'datetime-local', step: 0.001, required: true }), zone),
   }
   ask(`Reset the offsets of ${group.id}`, 'Reset', [
-    field('Topics', h('input', { name: 'topics', required: true, value: topics.join(' ') || state.topic }), 'topics, or partitions such as orders/1; separate several with spaces'),
+    field('Topics', h('input', { name: 'topics', required: true, pattern: '.*[^\\s,].*', value: topicsOf(group).join(' ') }), 'topics, or partitions such as orders/1; separate several with spaces'),
     select('To', ['start', 'end', 'offset', 'time'], 'start', to => patch(where, inputs[to]?.())),
     where,
   ], ({ topics, To, at }) => tidy({
-    verb: 'groups reset', args: [group.id, ...topics.split(/[\s,]+/).filter(Boolean)], flags: { to: To === 'time' ? new Date(at).toJSON() : at ?? To },
+    verb: 'groups reset', args: [group.id, ...topics.split(/[\s,]+/).filter(Boolean)], flags: { to: To === 'time' ? timeOf(at).toJSON() : To === 'offset' ? `${+at}` : To },
   }, `The offsets of ${group.id} are reset.`))
 }
 

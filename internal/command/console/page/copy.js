@@ -4,7 +4,7 @@ import { api } from './api.js'
 import { audit, doubt, isHarmless } from './audit.js'
 import { forgetClicks, moment, recording } from './clicks.js'
 import { button, dialog, explain, h, note, patch, select, toast } from './dom.js'
-import { nameOf } from './format.js'
+import { nameOf, number } from './format.js'
 import { goTest } from './golang.js'
 import { kindOf, replay, whatIsMissing } from './replay.js'
 import { shellScript } from './shell.js'
@@ -54,14 +54,19 @@ export async function copyAsTest() {
 /** @param {Finding} f */
 const describe = f => `${kindOf(f)} records in ${nameOf(f)}`
 
+/** @param {Finding[]} findings @param {string} name */
+const countOf = (findings, name) => findings.filter(f => describe(f) === name).reduce((sum, f) => sum + f.count, 0)
+
 /** Runs a test, and says whether it has the findings of the page. @param {Replay} test @param {Finding[]} shown @param {AbortSignal} signal */
 async function rehearse(test, shown, signal) {
-  const steps = test.steps.filter(s => s.verb), wanted = new Map(shown.map(f => [describe(f), f])), problems = []
+  const steps = test.steps.filter(s => s.verb), wanted = new Map(shown.map(f => [describe(f), f])), problems = [], parts = []
   try {
     const runs = await Promise.all(Array.from({ length: rehearsals }, () => api('rehearse', { ...test, steps }, signal)))
     const found = runs.map(findings => findings.map(describe))
     for (const [name, f] of wanted) {
       if (!found.every(run => run.includes(name))) problems.push(`The test does not reproduce the ${name}. ${whatIsMissing(f, recording)}`)
+      const all = countOf(shown, name), some = Math.min(...runs.map(findings => countOf(findings, name)))
+      if (some < all) parts.push(` It has only ${number(some)} of the ${number(all)} ${name}. Of your program's records, it writes only those that the audit lists.`)
     }
     for (const name of new Set(found.flat())) {
       if (!wanted.has(name)) problems.push(`The test has ${name}, which the audit does not show. ${doubt() || whatIsMissing(undefined, recording)}`)
@@ -70,10 +75,11 @@ async function rehearse(test, shown, signal) {
     problems.push(`The test fails for another reason than a finding, at ${explain(error)}`, whatIsMissing(undefined, recording))
   }
   if (steps.some(s => s.verb === 'chaos')) problems.push('Another run may have other findings, because the test does not keep the times of your clicks within the chaos.')
+  if (test.kinds.length > 0 && !steps.some(s => s.verb === 'produce')) problems.push('The test writes no record, so the script exits with 1 until you run your program in it.')
   if (problems.length > 0) return h('div.finding.warn', {}, problems.map(text => h('p', {}, text)))
   const failures = new Set(shown.filter(f => !isHarmless(f)).map(describe))
-  return h('p.finding.good', {}, failures.size > 0 ? `On a new cluster, the test has failed for the ${[...failures].join(' and the ')}.`
-    : `On a new cluster, the test has passed. ${shown.length > 0 ? 'Unavailable records fail no test.' : 'The audit has no findings either.'}`)
+  return h(`p.finding.${parts.length > 0 ? 'warn' : 'good'}`, {}, failures.size > 0 ? `On a new cluster, the test has failed for the ${[...failures].join(' and the ')}.`
+    : `On a new cluster, the test has passed. ${shown.length > 0 ? 'Unavailable records fail no test.' : 'The audit has no findings either.'}`, parts)
 }
 
 /** Gives the topics that no click has created the configs that they have here. @param {Step[]} steps */

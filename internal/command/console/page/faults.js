@@ -24,10 +24,13 @@ export function accidentsCard() {
   return card('Accidents', note('Arm one, then let your program send. The cluster repairs itself.'),
     h('div.accidents', {}, verbs.map(v => button([h('b', {}, v.name.split(' ')[1]), h('small', {}, v.about)], () => arm(v)))),
     h('ul.in-force', { 'aria-label': 'Accidents' }, state.picture?.accidents.map(accident)),
-    h('details', {}, h('summary', {}, 'Choose the target and the moment'), form('moment', () => {}, h('div.fields', {},
+    h('details', { ontoggle: forgetWhenFolded }, h('summary', {}, 'Choose the target and the moment'), form('moment', () => {}, h('div.fields', {},
       field('target', h('input', { name: 'target', placeholder: nameOf(state) }), 'a topic, a partition, group:ID or transaction:ID'),
       flagFields(verbs[0])))))
 }
+
+/** A choice that is out of sight must not apply. */
+const forgetWhenFolded = () => /** @type {HTMLFormElement | null} */ (document.querySelector('details:not([open]) #moment'))?.reset()
 
 /** Warns that an armed accident ignores the other partitions of its topic. @param {Accident} a */
 export function onlyAt(a) {
@@ -54,7 +57,7 @@ function choose(verb) {
     return click({ verb: verb.name, args: verb.args.map(() => nameOf(state)) })
   }
   return ask(verb.about, verb.name, [
-    about.help[verb.name] && h('pre.wide.note', {}, about.help[verb.name]),
+    about.help[verb.name] && h('pre.wide.note', {}, about.help[verb.name].replace(/(?<=With )--/g, '')),
     verb.args.map(a => field(a.name, h('input', { name: a.name, required: !a.optional, value: example(verb, a) }), a.repeated ? 'separate several with spaces' : '')),
     flagFields(verb),
   ], values => click({

@@ -100,6 +100,12 @@ export function dateTime(time) {
   return isNaN(+local) ? String(time) : local.toJSON().replace('T', ' ').replace('Z', '')
 }
 
+/** Reads the field of a time, whose year a browser lets grow to six digits. @param {string} text */
+export function timeOf(text) {
+  if (!/^\d{4}-/.test(text)) throw new Error(`${text.replace('T', ' ')} is not a valid time: write a year with four digits.`)
+  return new Date(text)
+}
+
 /** Writes a time without its milliseconds. @param {string | number} time */
 export const toTheSecond = time => dateTime(time).replace(/\.\d+$/, '')
 

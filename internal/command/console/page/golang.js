@@ -96,6 +96,7 @@ const calls = {
   'accident end': onHandles('accidents', 'End()'),
   'accident wait': onHandles('accidents', 'Wait()'),
   'wait isr': s => `${s.optional ? '_ = c.Unchecked()' : 'c'}.WaitISR(${where(s)}, ${s.args.slice(1).join(', ')})`,
+  'wait leader': s => `_ = c.Unchecked().Wait("no leader", func() bool { return c.Partition(${where(s)}).Leader < 0 })`,
   'topics create': createTopic,
   'topics delete': s => `c.DeleteTopic(${quote(s.args[0])})`,
   produce,

@@ -6,24 +6,23 @@ import { base64Of, preview, previewBytes } from './format.js'
 /** How many bytes an excerpt shows before the hit. */
 const contextBytes = 24
 
-/** A text as it is, and as JSON usually writes it. @param {string} text */
-function spellings(text) {
-  const quoted = JSON.stringify(text).slice(1, -1)
-  const ascii = quoted.replace(/[^ -~]/g, unit => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`)
-  return text ? [text, quoted, ascii] : []
-}
+/** Writes a text with JSON's escapes, which a pattern also understands. @param {string} text */
+const escaped = text => text.replace(/[^]/g, unit => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`)
+
+/** Matches a text whose characters may have any of JSON's escapes. @param {string} text @param {(char: string) => string} encode */
+const patternOf = (text, encode = char => char) => new RegExp(`(${[...text].map(char => {
+  const short = char === '/' ? '\\/' : encode(JSON.stringify(char).slice(1, -1))
+  const spellings = new Set([short, escaped(char), escaped(char).replace(/[a-f]/g, digit => digit.toUpperCase()), encode(char)])
+  return `(?:${[...spellings].map(escaped).join('|')})`
+}).join('')})`)
 
 /** Marks each occurrence of a text. @param {string} content @param {string} text */
-export function highlight(content, text) {
-  const hit = spellings(text).find(spelling => content.includes(spelling))
-  return hit ? content.split(hit).map((part, i) => [i > 0 && h('mark', {}, hit), part]) : content
-}
+export const highlight = (content, text) => text ? content.split(patternOf(text)).map((part, i) => i % 2 ? h('mark', {}, part) : part) : content
 
 /** Returns the first occurrence of a text, in bytes. @param {Bytes} bytes @param {string} text */
 export function findHit(bytes, text) {
-  const all = text ? atob(bytes ?? '') : ''
-  const hit = spellings(text).map(spelling => atob(base64Of(spelling))).find(spelling => all.includes(spelling))
-  return hit === undefined ? undefined : { start: all.indexOf(hit), end: all.indexOf(hit) + hit.length }
+  const hit = text && patternOf(text, char => atob(base64Of(char))).exec(atob(bytes ?? ''))
+  return hit ? { start: hit.index, end: hit.index + hit[0].length } : undefined
 }
 
 /** Previews the part of a key or a value that has a text, or else its beginning. @param {Bytes} bytes @param {string} text */

@@ -1,7 +1,7 @@
 // Turns clicks into the steps of a test. A test has no user who waits, and not the user's producer:
 // it waits for what the user has seen, and writes the records that the audit names.
 
-import { isHarmless } from './audit.js'
+import { isHarmless, ownClient } from './audit.js'
 import { base64Of, nameOf } from './format.js'
 import { about } from './state.js'
 
@@ -14,8 +14,6 @@ const afterFault = [
   { verb: 'fault list', args: [], note: 'Without this, a fault that no request meets fails the test.' },
   { verb: '', args: [], note: 'Run your program here: only the requests of Kafka clients meet this fault.' },
 ]
-/** The client id of the page's writes. */
-const ownClient = 'minikafka'
 
 /** No consumer reads the records of a test. @param {Finding} f */
 export const kindOf = f => f.kind === 'read-then-lost' ? 'lost' : f.kind
@@ -39,10 +37,11 @@ export function replay(recording, now, audit) {
     if (step.verb === 'fault add') steps.push(...afterFault)
   })
   const armed = now.accidents.some(a => a.state === 'armed' && accidents.includes(a.id))
-  if (accidents.length > 0) steps.push({ verb: 'accident end', args: [], note: armed ? programNote : '' })
+  if (armed) steps.push({ verb: '', args: [], note: programNote })
+  if (accidents.length > 0) steps.push({ verb: 'accident end', args: [] })
   const shown = audit?.findings.filter(f => !isHarmless(f)).map(kindOf) ?? []
-  // To check for findings in a cluster without any record would fail the script.
-  const hasRecords = shown.length > 0 || steps.some(s => s.verb === 'produce' && !s.optional)
+  // To check for findings in a cluster without any record would fail the script. A step without a verb is a place for the user's program.
+  const hasRecords = shown.length > 0 || steps.some(s => s.verb === 'produce' || !s.verb)
   const kinds = hasRecords ? [...new Set(['lost', 'duplicated', ...shown])] : []
   return { brokers: recording.brokers, controllers: recording.controllers, kinds, steps: [...missingTopics(recording, steps), ...steps] }
 }
@@ -126,13 +125,15 @@ function addAccidents(steps, last, next, victims, accidents) {
   }
 }
 
-/** Waits for the in-sync replicas that have changed between two clicks. @param {Click | undefined} last @param {Click} next @returns {Step[]} */
+/** Waits for the in-sync replicas that have changed between two clicks, and for the loss of a leader. @param {Click | undefined} last @param {Click} next @returns {Step[]} */
 function waits(last, next) {
   if (last?.command?.verb === 'chaos') return [] // Its ISRs pass too quickly.
-  return next.partitions.flatMap(p => {
-    const before = last?.partitions.find(old => nameOf(old) === nameOf(p))?.isr ?? p.replicas
-    if (!p.isr?.length || p.leader < 0 || `${p.isr.toSorted()}` === `${before.toSorted()}`) return []
-    return { verb: 'wait isr', args: [nameOf(p), ...p.isr.map(String)], flags: { timeout: '10s' }, optional: true }
+  const timeout = about.setup.kafka_timings ? '60s' : '10s' // In Kafka, a slow follower stays in sync for up to 45 seconds.
+  return next.partitions.flatMap(/** @returns {Step | Step[]} */ p => {
+    const before = last?.partitions.find(old => nameOf(old) === nameOf(p)) ?? { leader: p.replicas[0], isr: p.replicas }
+    if (p.leader < 0) return before.leader < 0 ? [] : { verb: 'wait leader', args: [nameOf(p)], flags: { none: 'true', timeout }, optional: true }
+    if (!p.isr?.length || `${p.isr.toSorted()}` === `${before.isr?.toSorted()}`) return []
+    return { verb: 'wait isr', args: [nameOf(p), ...p.isr.map(String)], flags: { timeout }, optional: true }
   })
 }
 

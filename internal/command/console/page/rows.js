@@ -1,7 +1,7 @@
 // Shows records: as rows of a table, and one of them in full.
 
 import { api } from './api.js'
-import { badge, button, dialog, h, note, table, toast } from './dom.js'
+import { badge, button, byId, dialog, h, note, patch, table, toast } from './dom.js'
 import { bytesOf, count, dateTime, indent, preview, show, splitSchema, zone } from './format.js'
 import { excerpt, findHit, highlight } from './hits.js'
 import { state } from './state.js'
@@ -34,7 +34,7 @@ function row(r, wanted) {
     h('span', {}, highlight(first.Key, text), ': ', brief(first.Value)), headers.length > 1 && badge(`+${headers.length - 1}`))
   return [
     r.Partition, [button(r.Offset, () => inspect(r, wanted), { class: 'link', 'aria-label': `Open offset ${r.Offset}` }), mark(r)], dateTime(r.Timestamp),
-    brief(r.Key, key || text), [brief(r.Value), r.Hit && brief(r.Hit)], briefHeaders,
+    h('span', { title: show(r.Key) }, brief(r.Key, key || text)), [brief(r.Value), r.Hit && brief(r.Hit)], briefHeaders,
   ]
 }
 
@@ -42,6 +42,9 @@ const meanings = {
   aborted: 'Its transaction was aborted: consumers with read_committed never get it.',
   open: 'Its transaction has not ended: consumers with read_committed wait for that.',
 }
+
+/** @param {Stored} r */
+const transaction = r => r.Transaction && [mark(r), ' ', meanings[r.Transaction]]
 
 /** Shows a key or a value in full. An excerpt has a hit that indenting or a hex dump has taken apart. @param {Bytes} bytes @param {string} hit */
 function content(bytes, hit, cut = false) {
@@ -59,7 +62,7 @@ let inspected
 function inspect(r, { text, key }) {
   const { topic } = state, shown = bytesOf(r.Value ?? '').length, cut = shown < r.Size
   const element = dialog(`${topic}/${r.Partition}, offset ${r.Offset}`, note(`${dateTime(r.Timestamp)}, ${zone}`),
-    r.Transaction && h('p', {}, mark(r), ' ', meanings[r.Transaction]),
+    h('p', { id: 'transaction' }, transaction(r)),
     h('h3', {}, 'Key'), content(r.Key, key || text),
     h('div.title', {}, h('h3', {}, r.Value === null ? 'Value: none, so this is a tombstone' : `Value, ${count(r.Size, 'byte')}`), r.Value !== null && button('Save the value', () => save(topic, r))),
     r.Hit && foundIn(r.Hit, text),
@@ -69,11 +72,12 @@ function inspect(r, { text, key }) {
   inspected = { topic, record: { ...r }, element }
 }
 
-/** Closes the dialog of a record that no longer exists. @param {AbortSignal} signal */
+/** Updates the dialog of a record, and closes it if the record no longer exists. @param {AbortSignal} signal */
 export async function recheckInspected(signal) {
   if (!inspected?.element.open) return
   const { topic, record, element } = inspected
   await recheck(topic, [record], signal)
+  if (element.open) patch(byId('transaction'), transaction(record))
   if (record.missing !== 'gone') return
   element.close()
   toast(`${topic}/${record.Partition} no longer has the record at offset ${record.Offset}.`)

@@ -5,7 +5,7 @@ import { click, tidy } from './clicks.js'
 import { ask, badge, button, card, field, h, note, table } from './dom.js'
 import { count, nameOf, number, settings, size } from './format.js'
 import { filtered, filterField, list } from './lists.js'
-import { block, bootstrap, chosen, go, isInternal, loadStatus, redraw, state } from './state.js'
+import { block, bootstrap, chosen, go, isInternal, lacksLeader, loadStatus, redraw, state } from './state.js'
 
 /** @type {Answers['configs'] | undefined} */
 let configs
@@ -53,12 +53,13 @@ function welcomeCard() {
 
 function createTopic() {
   ask('Create a topic', 'Create', [
-    field('Name', h('input', { name: 'topic', required: true, pattern: '[\\w.\\-]+' }), 'letters, digits, dots, hyphens and underscores'),
-    field('Partitions', h('input', { name: 'partitions', type: 'number', required: true, min: 1, value: 1 })),
-    field('Replicas', h('input', { name: 'replicas', type: 'number', required: true, min: 1, value: Math.min(3, state.nodes.brokers.length) })),
+    field('Name', h('input', { name: 'topic', required: true, value: state.topics.has(state.topic) ? '' : state.topic, pattern: '[\\w.\\-]+' }), 'letters, digits, dots, hyphens and underscores'),
+    field('Partitions', h('input', { name: 'partitions', type: 'number', required: true, min: 1, max: 100000, value: 1 })),
+    field('Replicas', h('input', { name: 'replicas', type: 'number', required: true, min: 1, max: 32767, value: Math.min(3, state.nodes.brokers.length) })),
     field('Configs', h('textarea', { name: 'configs', placeholder: 'min.insync.replicas=2' }), 'name=value, one in each line'),
   ], async values => {
-    await click({ verb: 'topics create', args: [`${values.topic}:${values.partitions}:${values.replicas}`], configs: settings('Configs', values.configs) })
+    if (isInternal(values.topic)) throw new Error(`${values.topic} is an internal topic, which the cluster creates itself.`)
+    await click({ verb: 'topics create', args: [`${values.topic}:${+values.partitions}:${+values.replicas}`], configs: settings('Configs', values.configs) })
     await loadStatus()
     go({ topic: values.topic, partition: 0 })
   })
@@ -66,7 +67,7 @@ function createTopic() {
 
 /** @param {Partition[]} partitions */
 function health(partitions) {
-  if (partitions.some(p => p.leader < 0)) return badge('no leader', 'bad')
+  if (partitions.some(lacksLeader)) return badge('no leader', 'bad')
   if (partitions.some(p => p.trouble)) return badge('below the minimum ISR', 'bad')
   return partitions.every(p => p.isr?.length === p.replicas.length) ? badge('in sync', 'good') : badge('under-replicated', 'warn')
 }
