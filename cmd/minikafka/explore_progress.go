@@ -70,13 +70,16 @@ func (l *progressLog) update(p explore.Progress) {
 	if p.Controls > 0 {
 		l.status += ", and " + english.Plural(p.Controls, "control run")
 	}
+	if len(p.Open) > 0 {
+		l.status += "; still open: " + strings.Join(p.Open, ", ")
+	}
 	l.redraw(l.status)
 }
 
 // redraw replaces the last line of a terminal.
 func (l *progressLog) redraw(line string) {
 	if l.terminal {
-		_, _ = fmt.Fprint(l.out, "\r\x1b[K", line)
+		_, _ = fmt.Fprintf(l.out, "\r\x1b[K%.79s", line) // A longer line may wrap, and could not be replaced.
 	}
 }
 

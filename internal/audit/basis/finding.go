@@ -21,6 +21,8 @@ type Finding struct {
 	Library string
 	// Response is that of the request that it blames.
 	Response Response
+	// LastErrorCode is that of the last response that the first of the records has got.
+	LastErrorCode int16
 	// Replicas are the brokers of that request's partition, or nil if they are not known.
 	Replicas []int32
 	// ExplainedBy is the kind of the finding from which missing or extra records have their cause and time, or "".

@@ -1,14 +1,20 @@
 package producertest_test
 
 import (
+	"context"
 	"slices"
+	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/minikafka/minikafka/internal/base/notify"
+	"github.com/minikafka/minikafka/internal/explore"
+	"github.com/minikafka/minikafka/internal/explore/producertest"
 	"github.com/minikafka/minikafka/internal/explore/workload"
+	"github.com/minikafka/minikafka/server/cluster"
 )
 
 // slowsDown sends its first 100 records quickly, as a rate limit with a burst does. Each later one waits for some time.
@@ -47,6 +53,143 @@ func TestSteadyTellsASlowBacklogFromAHang(t *testing.T) {
 	mustPass(t, testShop(t, slowsDown(time.Second), runs, failOnUntested))
 	mustPass(t, testShop(t, behindQueue(slowsDown(time.Second), 1000, errShop), runs, failOnUntested))
 	mustFind(t, testShop(t, slowsDown(time.Hour), runs), "hung")
+}
+
+// batchesUntil sends some records without waiting. Each later one first waits for some time.
+func batchesUntil(quick int, wait time.Duration) habit {
+	return func(s *shop) {
+		sends := 0
+		s.send = func(records []workload.Record) {
+			for one := range slices.Chunk(records, 1) {
+				if sends++; sends > quick && !notify.Sleep(s.ctx, wait) {
+					return
+				}
+				s.produce(one)
+			}
+		}
+	}
+}
+
+// inRuns gives a habit to the runs whose names have a prefix. The others get a safe shop, which sets the pace.
+func inRuns(prefix string, h habit) change {
+	return func(test *producertest.Test) {
+		others := test.Host
+		test.Host = func(s producertest.Stage, play producertest.Play) error {
+			if strings.HasPrefix(s.Name, prefix) {
+				return hostOf(test, h)(s, play)
+			}
+			return others(s, play)
+		}
+	}
+}
+
+func TestRunWhoseCodeSlowsDownIsRepeatedWithFewerRecords(t *testing.T) {
+	t.Parallel()
+	for _, run := range []string{
+		"growing/sends", "growing/calls", "after-refusal/write-refused@2", "close-after-burst/healthy",
+		"large-calls/crash-before-answer@half", "burst/leader-moves@half", "flood/no-leader@2", "long-life/healthy", "steady/restarts",
+	} {
+		t.Run(run, func(t *testing.T) {
+			t.Parallel()
+			slow := batchesUntil(400, 2*time.Second)
+			if strings.HasPrefix(run, "steady/") { // Only a queue lets records pile up there.
+				slow = behindQueue(slowsDown(3*time.Second), 1000, errShop)
+			}
+			r := testShop(t, safe, only(run), inRuns(run, slow))
+			mustPass(t, r)
+			mustSay(t, r, "Not tested: the run "+run+" with more than ", "raise --timeout")
+			if last := r.Runs[len(r.Runs)-1]; last.Name != run || r.Took > 10*time.Minute {
+				t.Errorf("after %v, the last run with a verdict is %s", r.Took, last.Name)
+			}
+		})
+	}
+}
+
+func TestRepetitionStillFindsAMistake(t *testing.T) {
+	t.Parallel()
+	const run = "large-calls/crash-before-answer@half"
+	careless := both(batchesUntil(400, time.Second), with(kgo.DisableIdempotentWrite()))
+	mustFind(t, testShop(t, safe, only(run), inRuns(run, careless)), "duplicated")
+	mustFind(t, testShop(t, safe, only(run), inRuns(run, batchesUntil(400, time.Hour))), "hung")
+}
+
+func TestSlowResultsEndTheRun(t *testing.T) {
+	t.Parallel()
+	reportsSlowly := func(s *shop) {
+		s.report = func(r workload.Record, err error) {
+			notify.Sleep(s.ctx, time.Second)
+			s.to.Result(r.ID, err)
+		}
+	}
+	r := testShop(t, safe, only("close-after-burst"), inRuns("close-after-burst", reportsSlowly))
+	mustPass(t, r)
+	mustSay(t, r, "Not tested: the run close-after-burst/healthy with more than 6 records")
+}
+
+// A burst is sized for at most 10 s, and this one takes 150 s.
+func TestBusyMachineCutsNoRun(t *testing.T) {
+	t.Parallel()
+	r := testShop(t, safe, only("close-after-burst"), inRuns("close-after-burst", batchesUntil(0, 150*time.Millisecond)), failOnUntested)
+	if mustPass(t, r); recordsOfLastRow(r) != 1001 {
+		t.Errorf("want the whole burst:\n%s", r)
+	}
+}
+
+func TestChosenVolumeIsNeverCut(t *testing.T) {
+	t.Parallel()
+	r := testShop(t, batchesUntil(10, time.Second), only("close-after-burst/healthy/500"), failOnUntested)
+	if mustPass(t, r); recordsOfLastRow(r) != 501 {
+		t.Errorf("want all the records:\n%s", r)
+	}
+}
+
+func TestCloseThatDeliversABacklogHidesNoLapse(t *testing.T) {
+	t.Parallel()
+	const run = "large-calls/too-few-replicas@2"
+	stallsUntilItsClose := func(s *shop) {
+		var stuck []workload.Record
+		s.send = func(records []workload.Record) {
+			if len(stuck) > 0 || s.delivered.Load() > 0 {
+				stuck = append(stuck, records...)
+				return
+			}
+			s.produce(records)
+		}
+		s.close = func() error {
+			time.Sleep(30 * time.Second)
+			s.produce(stuck)
+			return s.client.Flush(s.ctx)
+		}
+	}
+	r := testShop(t, safe, only(run), inRuns(run, stallsUntilItsClose))
+	mustFind(t, r, "unrecovered")
+	if recordsOfLastRow(r) < 9000 {
+		t.Errorf("the run was given up:\n%s", r)
+	}
+}
+
+func TestOpenRunsAreNamed(t *testing.T) {
+	t.Parallel()
+	for _, stuck := range []string{"first/healthy", "close-at-once/try-2"} {
+		synctest.Test(t, func(t *testing.T) {
+			var open string
+			test := &producertest.Test{
+				Topic: "orders", Cluster: cluster.NewOptions(), Only: []string{"close-at-once"}, Replay: func(name string) string { return name },
+				Progress: func(p explore.Progress) { open = strings.Join(p.Open, " ") },
+			}
+			test.Cluster.Brokers = 3
+			test.Host = hostOf(test, safe)
+			inRuns(stuck, func(s *shop) { s.close = func() error { s.hang(); return nil } })(test)
+			ctx, interrupt := context.WithCancel(t.Context())
+			time.AfterFunc(30*time.Second, interrupt)
+			r, err := test.Run(ctx)
+			if err != nil || open != stuck {
+				t.Fatalf("the progress names %q, want %q: %v", open, stuck, err)
+			}
+			mustSay(t, r, "Still open: "+stuck+".")
+			time.Sleep(time.Minute) // The shops' goroutines end.
+		})
+	}
 }
 
 func TestAccidentsOfABurstReachASmallQueue(t *testing.T) {

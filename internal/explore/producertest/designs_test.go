@@ -62,9 +62,9 @@ func TestOutboxIsLedToAPassThatMeansSomething(t *testing.T) {
 	t.Parallel()
 	mustSayBefore(t, testShop(t, outbox{}.habit, only("close-at-once/try-1")), "an outbox", "a flush")
 	mustSayBefore(t, testShop(t, outbox{}.habit, only("single/write-refused@3")), "an outbox", "--skip")
-	// The relay had no time to repeat the refused record. That finding comes first, and takes the steps of the other one.
+	// The relay had no time to repeat the refused record. The run without a fault comes first.
 	r := testShop(t, outbox{}.habit, only("close-at-once/try-1", "close-in-accident/write-refused"))
-	mustSay(t, r, "refuses record 2", "fix     If your code keeps records in an outbox")
+	mustSay(t, r, "when    there is no fault", "also    Lost at a refusal", "fix     If your code keeps records in an outbox")
 	mustOmit(t, r, "--skip")
 
 	runs := only("close-at-once/try-1", "close-pending", "single/write-refused@3", "single/crash-before-replication")

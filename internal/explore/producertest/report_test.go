@@ -119,7 +119,7 @@ var causes = map[string]struct {
 	},
 	"ignored results and a missing flush": {
 		both(reportsNoErrors, lacksFlush), "single/write-refused@1 close-at-once/try-1", 1, "lost",
-		[]string{"without a flush", "replay  close-at-once/try-1", "return its error", "replay  single/write-refused@1", "--skip=write-refused"},
+		[]string{"without a flush", "replay  close-at-once/try-1", "return its error", "replay  single/write-refused@1"},
 	},
 	"ignored results and acks=1": {
 		both(trustsLeader, reportsNoErrors), "single/crash-before-replication single/write-refused@1", 2, "lost",
@@ -170,12 +170,51 @@ func TestOneCauseIsOneFinding(t *testing.T) {
 func TestEachStepStandsAtItsSituation(t *testing.T) {
 	t.Parallel()
 	r := testShop(t, both(reportsNoErrors, lacksFlush), only("single/write-refused@1", "close-at-once/try-1"))
-	atRefusal, atClose, _ := strings.Cut(r.String(), "also    Lost at a close")
-	for step, isForClose := range map[string]bool{"return its error": false, "--skip=write-refused": false, "without a flush": true} {
+	atClose, atRefusal, _ := strings.Cut(r.String(), "also    Lost at a refusal")
+	for step, isForClose := range map[string]bool{"return its error": false, "without a flush": true} {
 		if strings.Contains(atRefusal, step) == isForClose || strings.Contains(atClose, step) != isForClose {
 			t.Errorf("%q is misplaced in:\n%s", step, r)
 		}
 	}
+}
+
+func TestRunWithoutAFaultComesFirst(t *testing.T) {
+	t.Parallel()
+	runs := only("growing/calls/6", "after-refusal/write-refused@2/6", "several/write-refused@4", "single/crash-before-answer")
+	for name, mistake := range map[string]func([]workload.Record) []workload.Record{
+		"Lost":       func(records []workload.Record) []workload.Record { return records[len(records)-1:] },
+		"Duplicated": func(records []workload.Record) []workload.Record { return slices.Concat(records, records[1:]) },
+	} {
+		r := testShop(t, func(s *shop) {
+			s.opts = append(s.opts, kgo.SoftwareNameAndVersion("kgo", "9.0.0"))
+			s.report = func(workload.Record, error) {}
+			s.send = func(records []workload.Record) {
+				s.produce(mistake(records))
+				s.answer(records, nil)
+			}
+		}, runs)
+		first, _, _ := strings.Cut(r.String(), "replay  ")
+		for _, part := range []string{name + ": ", "when    there is no fault", "try its latest version"} {
+			if !strings.Contains(first, part) {
+				t.Errorf("%q is missing at the beginning of:\n%s", part, r)
+			}
+		}
+		mustSay(t, r, "Workloads that failed: growing, several")
+		mustOmit(t, r, "--skip")
+		for _, f := range r.Findings {
+			if strings.Contains(f.Fix, "--skip") {
+				t.Errorf("JSON has the fix %q", f.Fix)
+			}
+		}
+	}
+}
+
+func TestCrashAtAStartComesLast(t *testing.T) {
+	t.Parallel()
+	timesOut := func(s *shop) { s.open = func() error { return errShop } }
+	r := testShop(t, trustsLeader, only("first-calls/try-1", "single/crash-before-replication"), inRuns("first-calls", timesOut))
+	mustSayBefore(t, r, "Lost: ", "Crashed: ")
+	mustSay(t, r, "the machine is busy, lower --parallel")
 }
 
 func TestAdviceCanApply(t *testing.T) {
