@@ -1,7 +1,9 @@
 package engine_test
 
 import (
+	"context"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -50,4 +52,25 @@ func TestDeletionBehindProxyHidesNoLoss(t *testing.T) {
 			})
 		}
 	}
+}
+
+// The proxy warns while it holds its own lock, which a call of Expect takes while it holds that of the tests.
+func TestExpectDuringDeletionBehindProxy(t *testing.T) {
+	t.Parallel()
+	c := minikafka.Start(t, minikafka.Brokers(3), minikafka.Topic("orders", 1), minikafka.Topic("bills", 1))
+	p := minikafka.Connect(t, c.Addrs()...)
+	client := proxied(t, p)
+	check(t, client.ProduceSync(t.Context(), kgo.StringRecord("a book")).FirstErr())
+	ctx, stop := context.WithCancel(t.Context())
+	var expecting sync.WaitGroup
+	expecting.Go(func() {
+		for ctx.Err() == nil {
+			p.ExpectCount("bills", 0)
+		}
+	})
+	defer expecting.Wait()
+	defer stop()
+	c.Leader("orders", 0).Crash()
+	c.DeleteTopic("orders")
+	p.Audit()
 }

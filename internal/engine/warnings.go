@@ -24,10 +24,19 @@ func (v *Verdict) warn(format string, args ...any) {
 	v.Warnings = append(v.Warnings, "minikafka: "+fmt.Sprintf(format, args...))
 }
 
-// Warn adds a warning to the verdict of the next test that passes.
+// Warn adds a warning to the verdict of the next test that passes. An engine may hold its own locks during the call.
 func (s *Stage) Warn(text string) {
-	defer s.Owner().lock()()
-	s.tests.warnings = append(s.tests.warnings, "minikafka: "+text)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.warnings = append(s.warnings, "minikafka: "+text)
+}
+
+func (s *Stage) takeWarnings() []string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	warnings := s.warnings
+	s.warnings = nil
+	return warnings
 }
 
 // NoteLeader records the broker that a test's wait for a leader has returned. If it is cut off from the
@@ -66,10 +75,9 @@ func isEmpty(r *audit.Report) bool { return len(r.Producers)+len(r.Findings) == 
 
 // warnAtEnd adds the warnings of [Test.Judge], each once. hasDoubts is set if those of RequireNoLoss have the findings.
 func (t *Test) warnAtEnd(v *Verdict, expected []string, hasDoubts bool) {
+	v.Warnings = append(v.Warnings, t.stage.takeWarnings()...)
 	unlock := t.lock()
 	cutOff, isInformed := t.cutOff, t.isInformed
-	v.Warnings = append(v.Warnings, t.stage.tests.warnings...)
-	t.stage.tests.warnings = nil
 	t.cutOff = nil
 	t.isInformed = true
 	unlock()
