@@ -67,7 +67,7 @@ func (t *Test) closeFindings(r *audit.Report) {
 	}
 	decided := t.decidedIn(r)
 	closed := t.notPassedOn(r)
-	closed.Findings = lists.Filter(closed.Findings, func(f audit.Finding) bool { return isAccepted(f, accepted) })
+	closed.Findings = lists.Filter(closed.Findings, func(f audit.Finding) bool { return isAccepted(f, accepted) && !t.mayHaveExitedBefore(f) })
 	waived := seen{counts: originsOf(closed.Findings)}
 	closed.Basis.Origins = decided.with(waived).counts
 	defer t.lock()()

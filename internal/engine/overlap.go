@@ -18,6 +18,18 @@ import (
 func (t *Test) NoteBreak() {
 	defer t.lock()()
 	t.hasBroken = true
+	for other := range t.stage.tests.open {
+		if other != t && other.isRemote {
+			other.isSuperseded = true
+		}
+	}
+}
+
+// mayHaveExitedBefore reports whether a loss seems to be another test's: the record was sent, and that test has broken the
+// cluster, after this one's latest request. Its Accept must not hide such a loss when the cluster's close finishes it.
+func (t *Test) mayHaveExitedBefore(f audit.Finding) bool {
+	defer t.lock()()
+	return f.IsLoss() && t.isSuperseded && f.Time.After(t.latestRequestAt)
 }
 
 // losses returns the lost records of clients that the test has to answer for, even without a promise.

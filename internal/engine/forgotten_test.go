@@ -1,0 +1,60 @@
+package engine_test
+
+import (
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/minikafka/minikafka"
+	"github.com/minikafka/minikafka/internal/command/control"
+	"github.com/minikafka/minikafka/server/cluster"
+)
+
+// A process that has exited without finishing its test accepts no loss that another one causes later.
+func TestAcceptOfForgottenTest(t *testing.T) {
+	t.Parallel()
+	type step struct{ who, does string }
+	for name, tc := range map[string]struct {
+		steps []step
+		fails bool
+	}{
+		"it loses a record":                  {steps: []step{{"forgotten", "loses"}}},
+		"the owner then crashes a broker":    {steps: []step{{"forgotten", "loses"}, {"", "crashes"}}},
+		"the owner loses one while it runs":  {steps: []step{{"", "loses"}, {"forgotten", "asks"}}},
+		"the owner loses one after its exit": {steps: []step{{"", "loses"}}, fails: true},
+		"both lose one":                      {steps: []step{{"forgotten", "loses"}, {"", "loses"}}, fails: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			synctest.Test(t, func(t *testing.T) {
+				shared, err := minikafka.New(modelOptions...)
+				check(t, err)
+				defer func() { check(t, shared.Close()) }()
+				m := &model{T: t, cluster: shared}
+				check(t, shared.CreateTopic(cluster.Topic{Name: "orders", Partitions: 1, ReplicationFactor: 3}))
+				m.request(&modelTest{name: "forgotten"}, control.Request{Verb: "accept", Args: []string{"lost"}})
+				for _, s := range tc.steps {
+					time.Sleep(time.Second)
+					test := &modelTest{name: s.who, topic: "orders"}
+					switch s.does {
+					case "loses":
+						release, err := shared.HoldReplication("orders", 0)
+						check(t, err)
+						m.produce(test, "a book", kgo.LeaderAck())
+						m.crashLeader(test, true, release)
+					case "crashes":
+						m.breakHarmlessly(test)
+					default:
+						m.request(test, control.Request{Verb: "topics"})
+					}
+				}
+				failure := m.failureIn(m.request(&modelTest{}, control.Request{Verb: "unchecked", EndTest: true, IsLast: true}))
+				if (failure != "") != tc.fails {
+					t.Errorf("the close has the verdict %q", failure)
+				}
+			})
+		})
+	}
+}
