@@ -178,7 +178,7 @@ test("advice: the picture has the leader's last offsets beside a longer log", as
 })
 
 test('advice: waiting writes do not block the restart that they wait for', async t => {
-  const { cluster, ui } = await begin(t, ['--topic=orders=0'], ['crash 0'])
+  const { cluster, ui } = await begin(t, ['--topic=orders=0', '--timings=kafka'], ['crash 0']) // A write then waits for minutes.
   for (const { value } of numbered(7)) {
     await ui.press('Write a record')
     await ui.page.locator('[name=value]').fill(value)

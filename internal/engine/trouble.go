@@ -49,10 +49,8 @@ func unreadable(records int64) string {
 func repairOfLeader(p *cluster.PartitionState, o Outage) string {
 	brokers := brokersForElection(p, o)
 	switch {
-	case o.Controllers != "" && brokers == "":
-		return "bring back " + o.Controllers
 	case o.Controllers != "":
-		return "bring back " + o.Controllers + " and " + brokers
+		return "bring back " + strings.TrimSuffix(o.Controllers+" and "+brokers, " and ")
 	case brokers == "":
 		return "wait for the election, or repair the disks and links of its brokers"
 	case len(p.Replicas) == 1:

@@ -2,7 +2,6 @@ package mini
 
 import (
 	"context"
-	"slices"
 
 	"github.com/minikafka/minikafka/election"
 )
@@ -70,14 +69,6 @@ func (ns *nodeSet) isAppointing(ref election.PartitionRef) bool {
 		return controller != nil && !ns.fabric.Impaired(n.name, controller.name)
 	}
 	return false
-}
-
-// awaitsCandidate reports whether all replicas of a partition are fenced, but one of them is about to rejoin, as after a Resume or a Heal.
-func (ns *nodeSet) awaitsCandidate(ref election.PartitionRef) bool {
-	image := ns.image()
-	_, p := findIn(image, ref.Topic, ref.Partition)
-	isAlive := func(id int32) bool { return image.Brokers[id].Alive() }
-	return p != nil && !slices.ContainsFunc(p.Replicas, isAlive) && slices.ContainsFunc(p.Replicas, ns.isElectable)
 }
 
 // unimpairedController returns the active controller, or nil if a fault may keep it from deciding at once.
