@@ -28,6 +28,24 @@ func readFile(t testing.TB, name string) string {
 	return string(text)
 }
 
+func directoryWith(t testing.TB, name, text string) string {
+	dir := t.TempDir()
+	if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return dir
+}
+
+// advised returns the first code in docs/EXPLORE.md that begins with a prefix.
+func advised(t testing.TB, prefix string) string {
+	_, rest, found := strings.Cut(readFile(t, "../../docs/EXPLORE.md"), "`"+prefix)
+	if !found {
+		t.Fatalf("the guide does not advise %s", prefix)
+	}
+	rest, _, _ = strings.Cut(rest, "`")
+	return prefix + rest
+}
+
 // follow runs a recipe for a program in the directory recipes, with further flags.
 func follow(t testing.TB, bin, recipe, flags string) *report.Report {
 	t.Helper()
@@ -82,10 +100,7 @@ func TestStepsOfTheConsumer(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			dir := t.TempDir()
-			if err := os.WriteFile(filepath.Join(dir, "billing.py"), []byte(step.program), 0o600); err != nil {
-				t.Fatal(err)
-			}
+			dir := directoryWith(t, "billing.py", step.program)
 			plan := "--runs=2 "
 			if *all {
 				plan = "--runs=24 "
@@ -98,7 +113,7 @@ func TestStepsOfTheConsumer(t *testing.T) {
 	}
 }
 
-// TestRecipesForFrameworks follows the recipes for a task queue and a log shipper, which are too slow for each commit.
+// TestRecipesForFrameworks follows the recipes for a task queue and a log shipper, and then their advice. They are too slow for each commit.
 func TestRecipesForFrameworks(t *testing.T) {
 	t.Parallel()
 	if !*all {
@@ -111,12 +126,26 @@ func TestRecipesForFrameworks(t *testing.T) {
 			t.Error("no record was lost")
 		}
 	}
+	wantPass := func(t *testing.T, r *report.Report) {
+		t.Helper()
+		if r.Undecided != "" || len(r.Findings) > 0 {
+			t.Error("the advice has not led to a pass")
+		}
+	}
 	t.Run("task queue", func(t *testing.T) {
 		packages := install.Requirements(t, "frameworks/queues.txt")
 		wantLoss(t, followIn(t, "frameworks", packages, bin, recipes(t)[3], "--runs=4"))
+
+		const name, acksLate = "celery_billing.py", "app.conf.task_acks_late"
+		worker := strings.Replace(readFile(t, "frameworks/"+name), acksLate, "app.conf."+advised(t, "worker_prefetch")+"\n"+acksLate, 1)
+		wantPass(t, followIn(t, directoryWith(t, name, worker), packages, bin, recipes(t)[3], "--runs=8 --calls=3 --parallel=4 --accept=redelivered"))
 	})
 	t.Run("log shipper", func(t *testing.T) {
 		install.Need(t, "rsyslogd")
 		wantLoss(t, followIn(t, "frameworks", nil, bin, recipes(t)[4], "--runs=4"))
+
+		const name, topic = "rsyslog.conf", `topic="logs"`
+		config := strings.Replace(readFile(t, "frameworks/"+name), topic, topic+" "+advised(t, "confParam"), 1)
+		wantPass(t, followIn(t, directoryWith(t, name, config), nil, bin, recipes(t)[4], "--runs=10 "+advised(t, "--skip write-")))
 	})
 }
