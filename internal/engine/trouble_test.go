@@ -9,9 +9,9 @@ import (
 	"github.com/minikafka/minikafka/server/cluster"
 )
 
-func diagnosed(partition, leader int32, minISR int, isr []int32) cluster.PartitionState {
+func diagnosed(partition int32, minISR int, isr []int32) cluster.PartitionState {
 	p := cluster.PartitionState{
-		Topic: "orders", Partition: partition, Leader: leader, Replicas: []int32{0, 1, 2}, ISR: isr, MinISR: minISR,
+		Topic: "orders", Partition: partition, Leader: 0, Replicas: []int32{0, 1, 2}, ISR: isr, MinISR: minISR,
 		HighWatermark: 4, Logs: []cluster.ReplicaState{{Broker: 0, LogEnd: 5}},
 	}
 	engine.Diagnose(&p, engine.Outage{})
@@ -21,16 +21,16 @@ func diagnosed(partition, leader int32, minISR int, isr []int32) cluster.Partiti
 func TestTroubleNamesItsRepair(t *testing.T) {
 	t.Parallel()
 	for want, p := range map[string]cluster.PartitionState{
-		"1 record is unreadable: bring broker 1 or 2 back": diagnosed(0, 0, 2, []int32{0}),
-		"bring the brokers 1 and 2 back":                   diagnosed(0, 0, 3, []int32{0}),
-		"is refused: give the partition more replicas":     diagnosed(0, 0, 4, []int32{0, 1, 2}),
-		"topics alter orders --set min.insync.replicas=1":  diagnosed(0, 0, 2, []int32{0}),
+		"1 record is unreadable: bring broker 1 or 2 back": diagnosed(0, 2, []int32{0}),
+		"bring the brokers 1 and 2 back":                   diagnosed(0, 3, []int32{0}),
+		"is refused: give the partition more replicas":     diagnosed(0, 4, []int32{0, 1, 2}),
+		"topics alter orders --set min.insync.replicas=1":  diagnosed(0, 2, []int32{0}),
 	} {
 		if !strings.Contains(p.Trouble, want) {
 			t.Errorf("%q lacks %q", p.Trouble, want)
 		}
 	}
-	if p := diagnosed(0, 0, 2, []int32{0, 1}); p.Trouble != "" || p.Unreadable != 0 {
+	if p := diagnosed(0, 2, []int32{0, 1}); p.Trouble != "" || p.Unreadable != 0 {
 		t.Errorf("a partition at its minimum has trouble: %+v", p)
 	}
 }
@@ -68,7 +68,7 @@ func TestManyTroublesOfATopicAreSummedUp(t *testing.T) {
 	t.Parallel()
 	var s cluster.Status
 	for partition := range int32(5) {
-		s.Partitions = append(s.Partitions, diagnosed(partition, 0, 2, []int32{0}))
+		s.Partitions = append(s.Partitions, diagnosed(partition, 2, []int32{0}))
 	}
 	want := []string{
 		s.Partitions[0].Trouble, s.Partitions[1].Trouble, s.Partitions[2].Trouble,
