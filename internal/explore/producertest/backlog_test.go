@@ -14,6 +14,7 @@ import (
 	"github.com/minikafka/minikafka/internal/explore"
 	"github.com/minikafka/minikafka/internal/explore/producertest"
 	"github.com/minikafka/minikafka/internal/explore/workload"
+	"github.com/minikafka/minikafka/server/audit"
 	"github.com/minikafka/minikafka/server/cluster"
 )
 
@@ -111,6 +112,29 @@ func TestRepetitionStillFindsAMistake(t *testing.T) {
 	careless := both(batchesUntil(400, time.Second), with(kgo.DisableIdempotentWrite()))
 	mustFind(t, testShop(t, safe, only(run), inRuns(run, careless)), "duplicated")
 	mustFind(t, testShop(t, safe, only(run), inRuns(run, batchesUntil(400, time.Hour))), "hung")
+}
+
+func TestRepetitionHasTheRecordsThatWereStored(t *testing.T) {
+	t.Parallel()
+	const run = "large-calls/too-few-replicas@2"
+	for kind, copies := range map[audit.Kind]int{"lost": 0, "duplicated": 2} {
+		errsOnceSlow := func(s *shop) {
+			sends := 0
+			s.send = func(records []workload.Record) {
+				for one := range slices.Chunk(records, 1) {
+					if sends++; sends > 400 && !notify.Sleep(s.ctx, time.Second) {
+						return
+					}
+					if sends == 410 {
+						s.answer(one, nil)
+						one = slices.Repeat(one, copies)
+					}
+					s.produce(one)
+				}
+			}
+		}
+		mustFind(t, testShop(t, safe, only(run), inRuns(run, errsOnceSlow)), kind)
+	}
 }
 
 func TestSlowResultsEndTheRun(t *testing.T) {
