@@ -12,9 +12,9 @@ import (
 
 // Outage says which of the nodes that a partition depends on are missing.
 type Outage struct {
-	// Brokers are its replicas that are down, paused or cut off from the controller.
+	// Brokers are its replicas that are down or paused, or cut off from a controller that another replica reaches.
 	Brokers []int32
-	// Controllers names the controllers that must return before any election, such as "the controller". It is "" if none must.
+	// Controllers names the controllers or links that must return before any election, such as "the controller". It is "" if none must.
 	Controllers string
 }
 

@@ -59,14 +59,11 @@ func (ns *nodeSet) isAppointing(ref election.PartitionRef) bool {
 		return false
 	}
 	for n, life := range ns.runningBrokers {
-		if n.ID() != p.Leader {
-			continue
+		if n.ID() == p.Leader {
+			_, known := findIn(life.Image(), ref.Topic, ref.Partition)
+			controller := ns.unimpairedController()
+			return known != nil && known.LeaderEpoch < p.LeaderEpoch && controller != nil && !ns.fabric.Impaired(n.name, controller.name)
 		}
-		if _, known := findIn(life.Image(), ref.Topic, ref.Partition); known == nil || known.LeaderEpoch >= p.LeaderEpoch {
-			return false
-		}
-		controller := ns.unimpairedController()
-		return controller != nil && !ns.fabric.Impaired(n.name, controller.name)
 	}
 	return false
 }

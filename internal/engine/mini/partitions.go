@@ -113,15 +113,16 @@ func (c *Cluster) partitionState(image *election.Image, topic string, id log.Par
 
 // outage returns the nodes that some replicas lack.
 func (ns *nodeSet) outage(replicas []int32) engine.Outage {
-	hasQuorum := ns.quorum()
-	isAway := func(id int32) bool { return !ns.isUp(id) || (hasQuorum && !ns.isElectable(id)) }
+	hasQuorum, hasCandidate := ns.quorum(), slices.ContainsFunc(replicas, ns.isElectable)
+	isAway := func(id int32) bool { return !ns.isUp(id) || (hasCandidate && !ns.isElectable(id)) }
 	o := engine.Outage{Brokers: lists.Filter(replicas, isAway)}
 	switch {
-	case hasQuorum:
-	case len(ns.controllers) == 1:
+	case !hasQuorum && len(ns.controllers) == 1:
 		o.Controllers = "the controller"
-	default:
+	case !hasQuorum:
 		o.Controllers = "a majority of the controllers"
+	case !hasCandidate && len(o.Brokers) < len(replicas):
+		o.Controllers = "the links to the controller"
 	}
 	return o
 }
