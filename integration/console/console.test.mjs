@@ -85,8 +85,10 @@ test('every fault and accident is a click, and runs as a test', async t => {
     ...ofNodes,
     ['delay', {}], ['lose', {}], ['cut', {}], ['isolate', two], ['split', { node: '0,1 2' }], ['heal'], ['chaos', { time: '100ms' }],
   ]
+  // A click that takes long first gets a ticket.
+  const outcome = () => ui.page.waitForResponse(async r => /api\/(do|outcome)/.test(r.url()) && !(await r.json()).ticket)
   for (const [verb, values] of clicks) {
-    const [response] = await Promise.all([ui.page.waitForResponse(/api\/do/), ui.press(verb, '.verbs').then(() => values && ui.submit(values))])
+    const [response] = await Promise.all([outcome(), ui.press(verb, '.verbs').then(() => values && ui.submit(values))])
     assert.equal((await response.json()).error, undefined)
     if (verb === 'crash') await ui.see('.badge', 'ISR 1, 2')
     if (verb === 'restart') await cluster.command('wait', 'isr', 'orders/0')
