@@ -33,6 +33,9 @@ func Diagnose(p *cluster.PartitionState, o Outage) {
 		p.Trouble = fmt.Sprintf("%s/%d has %d of the %d in-sync replicas that min.insync.replicas requires, so acks=all is refused%s: %s, "+
 			"or lower min.insync.replicas with minikafka topics alter %[1]s --set min.insync.replicas=%[3]d",
 			p.Topic, p.Partition, len(p.ISR), p.MinISR, unreadable(p.Unreadable), repairOfISR(p))
+		if o.Controllers != "" {
+			p.Trouble += "; first bring back " + o.Controllers
+		}
 	}
 }
 

@@ -30,6 +30,10 @@ func TestTroubleNamesItsRepair(t *testing.T) {
 			t.Errorf("%q lacks %q", p.Trouble, want)
 		}
 	}
+	p := diagnosed(0, 2, []int32{0})
+	if engine.Diagnose(&p, engine.Outage{Controllers: "the controller"}); !strings.HasSuffix(p.Trouble, "; first bring back the controller") {
+		t.Errorf("%q does not name the controller", p.Trouble)
+	}
 	if p := diagnosed(0, 2, []int32{0, 1}); p.Trouble != "" || p.Unreadable != 0 {
 		t.Errorf("a partition at its minimum has trouble: %+v", p)
 	}
