@@ -27,7 +27,7 @@ const (
 type Input struct {
 	// Limit is when the run counts as hung. It is nil unless the test is in Go, since other languages stop that clock for a debugger.
 	Limit atomic.Pointer[time.Time]
-	// Disturbed is set when the accident begins, and Restored when it can no longer fail a write, or leaves a broker down for good.
+	// Disturbed is set when the accident begins, and Restored when it can no longer fail a write, or leaves a broker down.
 	Disturbed, Restored atomic.Bool
 	// Endangered is set while the accident can cause an unclean election, which no retry makes up for. Writes to the topics
 	// that allow one wait meanwhile. Exposed counts the attempts that have begun earlier, and are still under way.
