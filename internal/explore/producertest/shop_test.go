@@ -26,9 +26,10 @@ type shop struct {
 	report func(r workload.Record, err error)
 	close  func() error
 
-	ctx    context.Context
-	to     workload.Listener
-	client *kgo.Client
+	cluster cluster.Cluster
+	ctx     context.Context
+	to      workload.Listener
+	client  *kgo.Client
 	// unanswered and delivered count the records that the client has got.
 	unanswered, delivered atomic.Int64
 }
@@ -38,7 +39,7 @@ type habit func(*shop)
 func safe(*shop) {}
 
 func newShop(c cluster.Cluster, h habit) *shop {
-	s := &shop{opts: []kgo.Opt{
+	s := &shop{cluster: c, opts: []kgo.Opt{
 		kgo.SeedBrokers(c.Addrs()...), kgo.Dialer(c.DialContext), kgo.DefaultProduceTopic("orders"),
 		kgo.MetadataMinAge(100 * time.Millisecond), kgo.UnknownTopicRetries(-1), kgo.MaxBufferedRecords(2 * workload.OverQueue),
 	}}
