@@ -66,7 +66,7 @@ func (t *Test) closeFindings(r *audit.Report) {
 		return
 	}
 	decided := t.decidedIn(r)
-	closed := t.notPassedOn(r)
+	closed := t.passedOn().removeFrom(r)
 	closed.Findings = lists.Filter(closed.Findings, func(f audit.Finding) bool { return isAccepted(f, accepted) && !t.mayHaveExitedBefore(f) })
 	waived := seen{counts: originsOf(closed.Findings)}
 	closed.Basis.Origins = decided.with(waived).counts
@@ -80,14 +80,19 @@ func (t *Test) closeFindings(r *audit.Report) {
 // excuse, such as a lost record whose send has failed.
 func (t *Test) decidedIn(r *audit.Report) seen {
 	decided := maps.Clone(r.Only(t.SentTopics()...).Basis.Origins)
-	// A finding with further records stays as a whole, because the next check fails anyway.
-	for origin := range originsOf(lists.Filter(t.notPassedOn(r).Findings, isUnpromised)) {
-		delete(decided, origin)
+	passedOn := t.passedOn()
+	open := originsOf(lists.Filter(passedOn.removeFrom(r).Findings, isUnpromised))
+	for origin := range originsOf(lists.Filter(r.Findings, isUnpromised)) {
+		// A finding with further records stays as a whole, because the next check fails anyway. So does what a test
+		// has accepted, because a test that has broken the cluster beside that one still has to answer for it.
+		if open[origin] > 0 || passedOn.counts[origin] >= decided[origin] {
+			delete(decided, origin)
+		}
 	}
 	return seen{counts: decided}
 }
 
-func (t *Test) notPassedOn(r *audit.Report) *audit.Report {
+func (t *Test) passedOn() seen {
 	defer t.lock()()
-	return t.stage.tests.past.seen.with(t.seen).removeFrom(r)
+	return t.stage.tests.past.seen.with(t.seen)
 }

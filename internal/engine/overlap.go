@@ -34,16 +34,8 @@ func (t *Test) mayHaveExitedBefore(f audit.Finding) bool {
 
 // losses returns the lost records of clients that the test has to answer for, even without a promise.
 func (t *Test) losses(r *audit.Report) []audit.Finding {
-	if len(r.Lost()) == 0 {
-		return nil
-	}
-	owner := t.stage.Owner()
-	unlock := t.lock()
-	others := slices.DeleteFunc(slices.Collect(maps.Keys(t.stage.tests.open)), func(other *Test) bool { return other == t })
-	ownerHasBroken := t.stage.OwnerIsTest && owner.hasBroken // Any other owner has the commands of all processes.
-	isBystander := !t.hasBroken && (ownerHasBroken || slices.ContainsFunc(others, func(other *Test) bool { return other.hasBrokenBeside(t) }))
-	unlock()
-	if isBystander {
+	others, isBystander := t.neighbours()
+	if len(r.Lost()) == 0 || isBystander {
 		return nil
 	}
 	var promised seen
@@ -54,6 +46,15 @@ func (t *Test) losses(r *audit.Report) []audit.Finding {
 	}
 	rest := t.settled().with(promised).removeFrom(r) // This comes last, so that it has the answers of a test that has just ended.
 	return lists.Filter(rest.Findings, isLossOfClient)
+}
+
+// neighbours returns the other open tests, and reports whether this one is a bystander.
+func (t *Test) neighbours() (others []*Test, isBystander bool) {
+	owner := t.stage.Owner()
+	defer t.lock()()
+	others = slices.DeleteFunc(slices.Collect(maps.Keys(t.stage.tests.open)), func(other *Test) bool { return other == t })
+	ownerHasBroken := t.stage.OwnerIsTest && owner.hasBroken // Any other owner has the commands of all processes.
+	return others, !t.hasBroken && (ownerHasBroken || slices.ContainsFunc(others, func(other *Test) bool { return other.hasBrokenBeside(t) }))
 }
 
 // hasBrokenBeside reports whether an open test has broken the cluster, and has been running since another one began. Only a
