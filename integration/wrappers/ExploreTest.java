@@ -7,6 +7,10 @@ import static shop.Outcomes.runsOf;
 import io.github.minikafka.Minikafka;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
+import java.net.BindException;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.net.URI;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -15,6 +19,8 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 
 /** How the verdicts of explore reach JUnit. The first example of docs/JAVA.md is the test that passes. */
 class ExploreTest {
@@ -87,6 +93,20 @@ class ExploreTest {
                 assertEquals(address, shared.bootstrapServers());
             }
             assertEquals(address, shared.bootstrapServers());
+        }
+    }
+
+    /** No client connects, so only a guard can keep the port once the last run has ended. */
+    @Test
+    @EnabledOnOs(OS.LINUX)
+    void guardsThePortOfASharedClusterUntilItStartsAgain() throws Exception {
+        try (var shared = new Minikafka("--brokers=1", "--topic=orders:1"); var intruder = new Socket()) {
+            var address = new InetSocketAddress("127.0.0.1", URI.create("//" + shared.bootstrapServers()).getPort());
+            try (var runs = runsOf(shared, kafka -> {})) {
+                assertThrows(IllegalStateException.class, runs::toArray);
+                intruder.setReuseAddress(false);
+                assertThrows(BindException.class, () -> intruder.bind(address));
+            }
         }
     }
 

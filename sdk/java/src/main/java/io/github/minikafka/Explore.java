@@ -100,9 +100,12 @@ public final class Explore {
         TestLifecycle.Clients clients = TestLifecycle.clients();
         clients.stop();
         shared.close();
+        PortGuard ports = new PortGuard(shared.bootstrapServers());
         Explore explore = new Explore(test, server -> shared.server = server, clients, all);
         return explore.handOver(explore.runs().onClose(() -> {
-            shared.server = new Server(same.toArray(String[]::new));
+            try (ports) {
+                shared.server = new Server(same.toArray(String[]::new));
+            }
             clients.start(shared);
         }));
     }
