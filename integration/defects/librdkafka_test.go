@@ -33,7 +33,7 @@ func TestLibrdkafkaLosesRecords(t *testing.T) {
 	c.CreateTopic("later", 1, minikafka.Replicas(0, 0)) // returns when broker 0 knows of the election, too
 	// The producer may ask broker 1 who leads, which would name broker 0.
 	epoch := c.Partition("orders", 0).LeaderEpoch
-	c.Fault(faults.Fault{APIs: []string{"Metadata"}, Brokers: []int32{1}, Topic: "orders", Count: faults.Always, Handle: func(r *faults.Request) (kmsg.Response, error) {
+	lookups := c.Fault(faults.Fault{APIs: []string{"Metadata"}, Brokers: []int32{1}, Topic: "orders", Count: faults.Always, Handle: func(r *faults.Request) (kmsg.Response, error) {
 		answer, err := r.Work()
 		if m, is := answer.(*kmsg.MetadataResponse); is {
 			m.Topics[0].Partitions[0].Leader, m.Topics[0].Partitions[0].LeaderEpoch = 1, epoch
@@ -58,6 +58,7 @@ func TestLibrdkafkaLosesRecords(t *testing.T) {
 
 	report := c.Audit()
 	t.Log(report)
+	t.Logf("The producer has asked broker 1 for the leader %d times.", lookups.Hits()) // That may be 0.
 	if abandoned := report.Count(audit.Abandoned); abandoned != 4 {
 		t.Errorf("%d records were abandoned, not 4", abandoned)
 	}
