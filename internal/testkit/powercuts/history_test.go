@@ -2,12 +2,15 @@ package powercuts
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/minikafka/minikafka"
 	"github.com/minikafka/minikafka/internal/engine"
@@ -122,9 +125,20 @@ func (h *history) configure(topic *topic, name string, value int64) bool {
 	if h.hasUnreadyBroker || !slices.ContainsFunc(h.brokers, (*broker).isRunning) {
 		return false
 	}
-	h.must(engine.SetTopicConfigs(h.t.Context(), h.cluster, topic.name, map[string]string{name: fmt.Sprint(value)}))
+	err := engine.SetTopicConfigs(h.t.Context(), h.cluster, topic.name, map[string]string{name: fmt.Sprint(value)})
+	hasSlowSyncs := slices.ContainsFunc(h.brokers, func(b *broker) bool { return b.disk.SlowSyncs > 0 })
+	if errors.Is(err, kerr.RequestTimedOut) && hasSlowSyncs && slices.ContainsFunc(h.topics, h.hasHadElection) {
+		h.t.Skip("a new leader writes to its hung disk first, so the oracle cannot know when the config takes effect")
+	}
+	h.must(err)
 	topic.configuredAt = h.now()
 	return true
+}
+
+func (h *history) hasHadElection(topic *topic) bool {
+	partition, err := h.cluster.Partition(topic.name, 0)
+	h.must(err)
+	return partition.LeaderEpoch > 0
 }
 
 // leaderOf returns nil if the topic has no leader.

@@ -152,6 +152,11 @@ func (h *history) hasSyncEnded(b *broker, dueAt time.Duration) bool {
 	return h.now() > max(dueAt, b.diskSetAt)+mostCommits*(b.disk.SlowWrites+b.disk.SlowSyncs)
 }
 
+// mayHaveFailedSync reports whether a broker can have reached the sync that its disk fails.
+func (h *history) mayHaveFailedSync(b *broker) bool {
+	return b.disk.FailSync > 0 && h.mostSyncsSince(b, b.diskSetAt) >= b.disk.FailSync
+}
+
 // mostSyncsSince returns how many syncs can have met a broker's disk since some time. Kafka syncs only a log with new
 // records, so each record causes at most one. So does each crash, after which the logs are synced again.
 func (h *history) mostSyncsSince(b *broker, since time.Duration) int {

@@ -57,7 +57,7 @@ func (h *history) checkFailingSync(b *broker, r *record) {
 
 // checkHalt runs just before a broker's power cut.
 func (h *history) checkHalt(b *broker) {
-	if b.disk.FailSync == 0 || h.mostSyncsSince(b, b.diskSetAt) < b.disk.FailSync {
+	if !h.mayHaveFailedSync(b) {
 		h.check(onlyRecordsHalt, b.isRunning(), b, b.State())
 	}
 }

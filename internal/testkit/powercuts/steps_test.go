@@ -5,6 +5,7 @@ import (
 	"math"
 	"math/rand/v2"
 	"slices"
+	"testing/synctest"
 	"time"
 
 	"github.com/minikafka/minikafka"
@@ -171,8 +172,13 @@ func (s setFlushMs) play(h *history) {
 
 func (s setDisk) play(h *history) {
 	for i, b := range h.brokers {
-		if slices.Contains(s.Brokers, i) && b.isRunning() {
-			h.must(b.Disk(s.Disk))
+		if !slices.Contains(s.Brokers, i) || !b.isRunning() {
+			continue
+		}
+		h.must(b.Disk(s.Disk))
+		synctest.Wait()
+		// The old disk can fail during this step, because the repair of another one lets records through.
+		if b.isRunning() || !h.mayHaveFailedSync(b) {
 			b.disk = s.Disk
 			b.diskSetAt = h.now()
 		}
