@@ -142,7 +142,7 @@ for (const [fault, timings] of [['crash', 'kafka'], ['pause', 'fast'], ['isolate
     await ui.submit()
     await click(fault, '0')
     await click(repair, '1')
-    await ui.see('.badge', 'no leader')
+    await ui.see('p', 'or elect an unclean leader') // The controller refuses that until the old leader's session has expired.
     await ui.press('elect', '.verbs')
     await ui.page.locator('dialog [name="--unclean"]').selectOption('true')
     await ui.submit()
