@@ -14,14 +14,13 @@ jobs:
       fail-fast: false
       matrix:
         system: [macos-latest, windows-latest]
-        go: [1.26.x, 1.27.x] # On Linux, the stages unit and newest use these two.
     runs-on: ${{ matrix.system }}
     timeout-minutes: 30
     steps:
       - uses: actions/checkout@v5
       - uses: actions/setup-go@v6
         with:
-          go-version: ${{ matrix.go }}
+          go-version: 1.27.x
           check-latest: true
       - run: go test -timeout 20m ./...
         env:
@@ -47,7 +46,7 @@ jobs:
       - uses: actions/checkout@v5
       - uses: actions/setup-go@v6
         with:
-          go-version: 1.26.x
+          go-version: 1.27.x
           check-latest: true
           cache-dependency-path: integration/go.sum
       - run: go test -v ./image -docker

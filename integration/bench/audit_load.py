@@ -4,12 +4,11 @@ The arguments are the topic, the size of a value, and configs. Each line of inpu
 """
 
 import sys
-from typing import Optional
 
 from confluent_kafka import KafkaError, Message, Producer
 
 
-def report(error: Optional[KafkaError], message: Message) -> None:
+def report(error: KafkaError | None, message: Message) -> None:
     if error is not None:
         sys.exit(str(error))
     sys.stdout.buffer.write((message.value() or b"").rstrip() + b"\n")

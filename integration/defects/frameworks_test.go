@@ -17,10 +17,10 @@ const frameworks = "../explore/frameworks/requirements.txt"
 // A dataflow copies a record. The broker refuses the copy, which is too large. The dataflow ends without an error.
 func TestBytewaxIgnoresFailedSends(t *testing.T) {
 	t.Parallel()
-	env := install.Requirements(t, frameworks)
+	env := install.RequirementsFor(t, install.OldPython, "../explore/frameworks/bytewax.txt")
 	c := minikafka.Start(t, minikafka.Topic("orders", 1), minikafka.Topic("bills", 1, minikafka.TopicConfig("max.message.bytes", "1000")))
 	c.Produce("orders", 0, minikafka.Values(strings.Repeat("x", 2000))...)
-	_, out := start(t, env, "python3", "programs/bytewax_copy.py", c.Bootstrap())
+	_, out := start(t, env, install.OldPython, "programs/bytewax_copy.py", c.Bootstrap())
 	out.expect("finished")
 
 	report := c.Audit()

@@ -164,15 +164,15 @@ func TestFranzSkipsItsFirstCommit(t *testing.T) {
 
 	lookup := c.Fault(faults.Fault{APIs: []string{"Metadata"}, Topic: "orders", Count: faults.Always, DelayRequest: faults.UntilRemoved})
 	result := make(chan error, 1)
-	producer.Produce(held, kgo.StringRecord("a book"), func(_ *kgo.Record, err error) { result <- err })
+	producer.Produce(t.Context(), kgo.StringRecord("a book"), func(_ *kgo.Record, err error) { result <- err })
 	producer.Produce(held, obstacle, nil)
 	lookup.Wait(1)
 	lookup.Remove()
-	if err := <-result; err != nil {
-		t.Fatal(err)
-	}
 	if !affected {
 		time.AfterFunc(time.Second, release) // Later releases wait for this, which nothing shows.
+	}
+	if err := <-result; err != nil {
+		t.Fatal(err)
 	}
 	if err := producer.EndTransaction(t.Context(), kgo.TryCommit); err != nil {
 		t.Fatal(err)

@@ -82,14 +82,14 @@ var habits = []habit{
 		// No run cuts the power.
 		defects: []defect{{title: "@platformatic/kafka refuses to recover", kind: "unrecovered"}},
 	},
-	{library: "platformatic", name: "batches", adapter: "platformatic.js", defects: []defect{
+	{library: "platformatic", name: "batches", release: "2.15.0", adapter: "platformatic.js", defects: []defect{
 		{title: "@platformatic/kafka never finds a new leader", kind: "hung", shownBy: "steady"},
 	}},
-	{library: "platformatic", name: "overlapping", adapter: "platformatic.js", defects: []defect{
+	{library: "platformatic", name: "overlapping", release: "2.15.0", adapter: "platformatic.js", defects: []defect{
 		{title: "@platformatic/kafka counts records as delivered that are not stored", kind: "lost", words: "sequence numbers", shownBy: "steady"},
 		{title: "@platformatic/kafka stores a refused record after later ones", kind: "reordered", shownBy: "steady"},
 	}},
-	{library: "platformatic", name: "overlapping-batches", adapter: "platformatic.js", defects: []defect{
+	{library: "platformatic", name: "overlapping-batches", release: "2.15.0", adapter: "platformatic.js", defects: []defect{
 		{title: "@platformatic/kafka stores a record twice", kind: "duplicated", shownBy: "steady"},
 	}},
 	{library: "platformatic", name: "transactions", adapter: "platformatic.js", defects: []defect{

@@ -18,7 +18,7 @@ import (
 // of partition 1. The producer sends both again as a new producer, and the second partition has its record twice.
 func TestPlatformaticDuplicatesRecords(t *testing.T) {
 	t.Parallel()
-	env := install.Node(t)
+	env := install.Node(t, "@platformatic/kafka@2.15.0")
 	c := minikafka.Start(t, minikafka.Topic("orders", 2, minikafka.TopicConfig("max.message.bytes", "1000")))
 	in, out := start(t, env, "node", "programs/platformatic.js", c.Bootstrap())
 	fmt.Fprintln(in, "0:first")
@@ -64,7 +64,7 @@ func TestPlatformaticReordersRecords(t *testing.T) {
 // first one, again and again. Its call never returns.
 func TestPlatformaticNeverFindsTheNewLeader(t *testing.T) {
 	t.Parallel()
-	env := install.Node(t)
+	env := install.Node(t, "@platformatic/kafka@2.15.0")
 	c := minikafka.Start(t, minikafka.Brokers(2),
 		minikafka.Topic("orders", 2, minikafka.Replicas(0, 0, 1), minikafka.Replicas(1, 1, 0)))
 	c.Broker(1).Shutdown()

@@ -11,6 +11,7 @@ import (
 
 	"github.com/minikafka/minikafka/integration/install"
 	"github.com/minikafka/minikafka/integration/libraries"
+	"github.com/minikafka/minikafka/internal/audit/advice"
 	"github.com/minikafka/minikafka/internal/base/lists"
 	"github.com/minikafka/minikafka/internal/explore/judge"
 	"github.com/minikafka/minikafka/internal/explore/producertest"
@@ -115,7 +116,11 @@ func (h habit) installAdapter(t *testing.T) libraries.Program {
 	source := "./adapters/" + h.adapter
 	switch filepath.Ext(h.adapter) {
 	case ".js":
-		return libraries.Program{Command: []string{"node", source, h.name}, Env: install.Node(t)}
+		var old []string
+		if h.release != "" {
+			old = append(old, advice.Libraries[h.library].Safe.Library+"@"+h.release)
+		}
+		return libraries.Program{Command: []string{"node", source, h.name}, Env: install.Node(t, old...)}
 	case ".py":
 		return libraries.Program{Command: []string{"python3", source, h.name}, Env: install.Python(t)}
 	}

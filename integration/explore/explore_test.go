@@ -40,7 +40,7 @@ type program struct {
 	flags  []string
 	topic  string // "" means orders:2
 	sample bool
-	// release is an old one of a Go library, as in go get.
+	// release is an old one of a library for Go or Node, as in go get or npm install.
 	release string
 }
 
@@ -52,7 +52,7 @@ func (p program) command(t testing.TB, bin string) (args, env []string) {
 	case ".py":
 		return []string{"python3", path, p.name}, install.Python(t)
 	case ".js":
-		return []string{"node", path, p.name}, install.Node(t)
+		return []string{"node", path, p.name}, install.Node(t, strings.Fields(p.release)...)
 	case ".java":
 		return append(install.Java(t, path, "org.apache.kafka:kafka-clients:4.4.0"), p.name), nil
 	}

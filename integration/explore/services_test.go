@@ -70,13 +70,13 @@ const (
 var services = []service{
 	{
 		name: "Bytewax/defaults", packages: "bytewax confluent-kafka", options: orders,
-		command: python("-m", "bytewax.run", "bytewax_billing:flow"),
+		command: bytewax("-m", "bytewax.run", "bytewax_billing:flow"),
 		truth:   []string{notIdempotent, skipsFailure},
 		remark:  "Without recovery, each start reads all input again. It looks for partitions only at its start.",
 	},
 	{
 		name: "Bytewax/safest", packages: "bytewax confluent-kafka", options: orders,
-		command: python("bytewax_recovery.py"),
+		command: bytewax("bytewax_recovery.py"),
 		truth:   []string{skipsFailure},
 		remark:  "`enable.idempotence` and recovery. No setting prevents the loss: [a defect](found/bytewax-failed-sends.md).",
 	},

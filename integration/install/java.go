@@ -9,9 +9,9 @@ import (
 )
 
 const (
-	oldestJava = 17
+	oldestJava = 25
 	slf4j      = "1.7.36"
-	copyJars   = "org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies"
+	copyJars   = "org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy-dependencies"
 )
 
 // Java installs artifacts of Maven, such as org.apache.kafka:kafka-clients:4.4.0, compiles a program that uses them, and

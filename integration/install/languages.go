@@ -17,41 +17,50 @@ var (
 	requirements string
 	//go:embed package.json
 	packages string
-	// polyfill is for clients that want Node.js 22, and run with 20 as well.
-	//go:embed polyfill.js
-	polyfill string
 )
+
+// OldPython runs what has no build for today's Python: Bytewax, and old releases of clients.
+const OldPython = "python3.11"
 
 // Python installs the Python clients, and returns the environment of programs that use them.
 func Python(t TB) []string {
 	t.Helper()
-	Need(t, "python3")
+	return []string{"PYTHONPATH=" + pip(t, "python3", requirements), "PYTHONDONTWRITEBYTECODE=1", "PYTHONUNBUFFERED=1"}
+}
+
+// pip installs a list of packages for an interpreter, and returns their folder.
+func pip(t TB, python, packages string, flags ...string) string {
+	t.Helper()
+	Need(t, "python3", python)
 	if exec.CommandContext(t.Context(), "python3", "-m", "pip", "--version").Run() != nil {
 		Unavailable(t, "python3 has no pip")
 	}
 	// Packages with compiled parts are for one version of Python.
-	version := Output(t, "python3", "-c", "import sys; print('%d.%d' % sys.version_info[:2])")
-	packages := Folder(t, "python"+version+"-"+checksum(requirements), func(dir string) {
+	version := Output(t, python, "-c", "import sys; print('%d.%d' % sys.version_info[:2])")
+	return Folder(t, "python"+version+"-"+checksum(packages), func(dir string) {
 		list := filepath.Join(t.TempDir(), "requirements.txt")
-		write(t, list, requirements)
-		Output(t, "python3", "-m", "pip", "install", "--quiet", "--disable-pip-version-check", "--no-deps",
-			"--only-binary", ":all:", "--target", dir, "--requirement", list)
+		write(t, list, packages)
+		Output(t, append([]string{
+			"python3", "-m", "pip", "install", "--quiet", "--disable-pip-version-check", "--no-deps", "--python-version", version,
+			"--only-binary", ":all:", "--target", dir, "--requirement", list,
+		}, flags...)...)
 	})
-	return []string{"PYTHONPATH=" + packages, "PYTHONDONTWRITEBYTECODE=1", "PYTHONUNBUFFERED=1"}
 }
 
 // Requirements installs the Python packages that a file lists, and returns the environment of programs that use them.
 func Requirements(t TB, list string) []string {
 	t.Helper()
-	Need(t, "python3")
+	return RequirementsFor(t, "python3", list)
+}
+
+// RequirementsFor is [Requirements] for another interpreter, such as [OldPython].
+func RequirementsFor(t TB, python, list string) []string {
+	t.Helper()
 	text, err := os.ReadFile(list)
 	if err != nil {
 		t.Fatalf("%v", err)
 	}
-	packages := Folder(t, "frameworks-"+checksum(string(text)), func(dir string) {
-		Output(t, "python3", "-m", "pip", "install", "--quiet", "--disable-pip-version-check", "--no-deps", "--no-compile",
-			"--only-binary", ":all:", "--target", dir, "--requirement", list)
-	})
+	packages := pip(t, python, string(text), "--no-compile")
 	// Few of their modules are used. The first program compiles those for the next ones.
 	compiled := "PYTHONPYCACHEPREFIX=" + filepath.Join(packages, ".compiled")
 	return []string{"PYTHONPATH=" + packages, compiled, "PYTHONDONTWRITEBYTECODE=", "PYTHONUNBUFFERED=1"}
@@ -62,12 +71,11 @@ func Requirements(t TB, list string) []string {
 func Node(t TB, old ...string) []string {
 	t.Helper()
 	Need(t, "node", "npm")
-	dir := Folder(t, "node-"+checksum(packages+polyfill+strings.Join(old, " ")), func(dir string) {
+	dir := Folder(t, "node-"+checksum(packages+strings.Join(old, " ")), func(dir string) {
 		write(t, filepath.Join(dir, "package.json"), packages)
-		write(t, filepath.Join(dir, "polyfill.js"), polyfill)
 		Output(t, append([]string{"npm", "install", "--prefix", dir, "--no-audit", "--no-fund", "--ignore-scripts"}, old...)...)
 	})
-	return []string{"NODE_PATH=" + filepath.Join(dir, "node_modules"), "NODE_OPTIONS=--require=" + filepath.Join(dir, "polyfill.js")}
+	return []string{"NODE_PATH=" + filepath.Join(dir, "node_modules")}
 }
 
 func checksum(text string) string {

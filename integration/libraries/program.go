@@ -77,6 +77,7 @@ func (c Client) Release(t install.TB, current Program, version string) Program {
 	case "kafkajs", "platformatic":
 		p.Env = install.Node(t, advice.Libraries[c.Name].Safe.Library+"@"+version)
 	case "confluent-kafka", "kafka-python", "aiokafka":
+		p.Command = append([]string{install.OldPython}, current.Command[1:]...)
 		p.Env = pythonRelease(t, c.Name, version)
 	default:
 		p.Command = []string{golangRelease(t, c.Module, version), c.Name}
@@ -95,7 +96,7 @@ func golangRelease(t install.TB, module, version string) string {
 	return binary
 }
 
-// pythonRelease returns the environment for a release of a package. Some old ones need Python 3.11 or earlier.
+// pythonRelease returns the environment for a release of a package in [install.OldPython].
 func pythonRelease(t install.TB, pkg, version string) []string {
 	requirements := []string{pkg + "==" + version}
 	if pkg == "aiokafka" {
@@ -105,5 +106,5 @@ func pythonRelease(t install.TB, pkg, version string) []string {
 	if err := os.WriteFile(list, []byte(strings.Join(requirements, "\n")), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	return install.Requirements(t, list)
+	return install.RequirementsFor(t, install.OldPython, list)
 }

@@ -2,7 +2,7 @@
 
 import os
 import signal
-from datetime import datetime, timezone
+from datetime import UTC, datetime
 from pathlib import Path
 
 import pytest
@@ -79,7 +79,7 @@ def test_reading_again(kafka: Cluster) -> None:
     kafka.wait_group("readers", caught_up=True)
     with pytest.raises(RuntimeError, match="to be stable"):
         kafka.wait_group("readers", timeout=0.1)
-    for position in (1, datetime(2000, 1, 1, tzinfo=timezone.utc)):
+    for position in (1, datetime(2000, 1, 1, tzinfo=UTC)):
         offsets.append(kafka.groups()[0]["offsets"][0]["offset"])
         kafka.reset_group("readers", to=position)
     assert (offsets, kafka.groups()[0]["offsets"][0]["offset"]) == ([3, 1], 0)

@@ -19,11 +19,12 @@
   </scm>
 
   <properties>
-    <maven.compiler.release>11</maven.compiler.release>
+    <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>1985-10-26T00:00:00Z</project.build.outputTimestamp>
   </properties>
 
+  <!-- The user's project provides these. The jar is built with old versions, so that it also runs with those. -->
   <dependencies>
     <dependency>
       <groupId>org.junit.jupiter</groupId>
@@ -31,23 +32,23 @@
       <version>5.10.0</version>
       <scope>provided</scope>
     </dependency>
-    <!-- Only the package spring uses these. Later versions of Spring would need Java 17 to build it. -->
+    <!-- Only the package spring uses these. -->
     <dependency>
       <groupId>org.springframework</groupId>
       <artifactId>spring-context</artifactId>
-      <version>5.3.39</version>
+      <version>6.1.21</version>
       <scope>provided</scope>
     </dependency>
     <dependency>
       <groupId>org.springframework</groupId>
       <artifactId>spring-test</artifactId>
-      <version>5.3.39</version>
+      <version>6.1.21</version>
       <scope>provided</scope>
     </dependency>
     <dependency>
       <groupId>org.springframework.kafka</groupId>
       <artifactId>spring-kafka</artifactId>
-      <version>2.9.13</version>
+      <version>3.1.10</version>
       <scope>provided</scope>
     </dependency>
     <dependency>
@@ -73,19 +74,16 @@
       </resource>
     </resources>
     <plugins>
-      <plugin><artifactId>maven-resources-plugin</artifactId><version>3.3.1</version></plugin>
+      <plugin><artifactId>maven-resources-plugin</artifactId><version>3.5.0</version></plugin>
       <plugin>
         <artifactId>maven-compiler-plugin</artifactId>
-        <version>3.13.0</version>
+        <version>3.16.0</version>
         <configuration>
           <compilerArgs><arg>-Xlint:all,-classfile</arg></compilerArgs>
-          <!-- The sources under org only declare what a later Spring has. The compiler reads them, but writes no class. -->
-          <excludes><exclude>org/**</exclude></excludes>
-          <implicit>none</implicit>
         </configuration>
       </plugin>
-      <plugin><artifactId>maven-surefire-plugin</artifactId><version>3.5.2</version></plugin>
-      <plugin><artifactId>maven-jar-plugin</artifactId><version>3.4.2</version></plugin>
+      <plugin><artifactId>maven-surefire-plugin</artifactId><version>3.6.1</version></plugin>
+      <plugin><artifactId>maven-jar-plugin</artifactId><version>3.5.1</version></plugin>
     </plugins>
   </build>
 
@@ -97,26 +95,24 @@
         <plugins>
           <plugin>
             <artifactId>maven-source-plugin</artifactId>
-            <version>3.3.1</version>
-            <configuration><excludeResources>true</excludeResources><excludes><exclude>org/**</exclude></excludes></configuration>
+            <version>3.4.0</version>
+            <configuration><excludeResources>true</excludeResources></configuration>
             <executions><execution><goals><goal>jar-no-fork</goal></goals></execution></executions>
           </plugin>
           <plugin>
             <artifactId>maven-javadoc-plugin</artifactId>
-            <version>3.11.2</version>
-            <configuration><excludePackageNames>org.*</excludePackageNames></configuration>
+            <version>3.12.0</version>
             <executions><execution><goals><goal>jar</goal></goals></execution></executions>
           </plugin>
           <plugin>
             <artifactId>maven-gpg-plugin</artifactId>
-            <version>3.2.7</version>
+            <version>3.2.8</version>
             <executions><execution><phase>verify</phase><goals><goal>sign</goal></goals></execution></executions>
           </plugin>
           <plugin>
             <groupId>org.sonatype.central</groupId>
             <artifactId>central-publishing-maven-plugin</artifactId>
-            <!-- Older versions fail on the Central Portal's response to an upload. -->
-            <version>0.11.0</version>
+            <version>0.12.0</version>
             <extensions>true</extensions>
           </plugin>
         </plugins>

@@ -6,17 +6,20 @@ runs:
   steps:
     - uses: actions/setup-go@v6
       with:
-        go-version: 1.26.x
+        go-version: 1.27.x
         check-latest: true
         cache-dependency-path: "**/go.sum"
     - uses: actions/setup-java@v5
       with:
         distribution: temurin
-        java-version: "17"
+        java-version: "25"
     - uses: actions/setup-python@v6
       with:
-        python-version: "3.11"
+        python-version: | # The last one is the default.
+          3.11
+          3.15
+          3.14
     - uses: actions/setup-node@v5
       with:
-        node-version: "22"
+        node-version: "26"
         package-manager-cache: false

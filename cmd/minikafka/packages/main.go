@@ -36,13 +36,13 @@ type platform struct {
 	node     string // process.platform and process.arch
 }
 
-// platforms are all platforms. Go 1.26 needs macOS 12.
+// platforms are all platforms. Go 1.27 needs macOS 13.
 func platforms() []platform {
 	return []platform{
 		{"linux", "amd64", "manylinux_2_17_x86_64.musllinux_1_1_x86_64", "linux-x64"},
 		{"linux", "arm64", "manylinux_2_17_aarch64.musllinux_1_1_aarch64", "linux-arm64"},
-		{"darwin", "amd64", "macosx_12_0_x86_64", "darwin-x64"},
-		{"darwin", "arm64", "macosx_12_0_arm64", "darwin-arm64"},
+		{"darwin", "amd64", "macosx_13_0_x86_64", "darwin-x64"},
+		{"darwin", "arm64", "macosx_13_0_arm64", "darwin-arm64"},
 		{"windows", "amd64", "win_amd64", "win32-x64"},
 		{"windows", "arm64", "win_arm64", "win32-arm64"},
 	}

@@ -40,7 +40,7 @@ func requireAll(t *testing.T, code, reference string, declared *regexp.Regexp) {
 
 var (
 	// pythonTop matches a class, a function or a type alias, up to the next statement that is not indented.
-	pythonTop = regexp.MustCompile(`(?m)^(?:class |def )?(\w+)(?:[(:]| = (?:Literal|Union)).*\n(?:(?:[ )\]].*)?\n)*`)
+	pythonTop = regexp.MustCompile(`(?m)^(?:class |def )?(\w+)(?:[(:]| = (?:Literal|str \|)).*\n(?:(?:[ )\]].*)?\n)*`)
 	// pythonMember matches a method with its docstring, an attribute that a method sets, a field, or the docstring of a class.
 	pythonMember = regexp.MustCompile(`(?m)` +
 		`^(?:    @property\n)?    def (?P<method>\w+)\((?s:.*?)\) -> .*:\n(?:        """(?s:.*?)"""\n)?` +

@@ -3,9 +3,6 @@ const { jest: faker, test } = require('@jest/globals')
 
 faker.useFakeTimers({ now: 0 })
 const define = require('./faked.js')
-for (const name of require('node:module').builtinModules) {
-  if (name !== 'module') faker.doMock(name, () => ({}))
-}
-delete process.getBuiltinModule // as before Node 20.16
+for (const name of require('node:module').builtinModules) faker.doMock(name, () => ({}))
 const tests = define(require('minikafka'), faker.advanceTimersByTime)
 for (const [name, body] of tests) test(name, body, 600_000)

@@ -3,8 +3,6 @@ import childProcess from 'node:child_process'
 import { performance } from 'node:perf_hooks'
 import { expect, test } from 'vitest'
 
-delete process.getBuiltinModule // as before Node 20.16
-
 // Bun has this method on the object, and not on its prototype.
 const prototype = Object.getPrototypeOf(performance)
 performance.now = prototype.now

@@ -18,13 +18,12 @@ type Trace struct {
 }
 
 // Parse reads a trace that begins as in "goroutine 7 [select, 2 minutes, synctest bubble 3]:". The goroutine's pprof
-// labels may be inside the brackets in Go 1.26, and follow them from Go 1.27 on.
+// labels may follow the brackets.
 func Parse(trace string) (g Trace) {
 	header, stack, _ := strings.Cut(trace, "\n")
 	g.Stack = stack
 	_, header, _ = strings.Cut(header, "[")
 	header, _, _ = strings.Cut(header, "]")
-	header, _, _ = strings.Cut(header, " labels:{")
 	g.State, _, _ = strings.Cut(header, ",")
 	_, id, _ := strings.Cut(header, "synctest bubble ")
 	_, _ = fmt.Sscanf(id, "%d", &g.Bubble) // It fails outside of bubbles.

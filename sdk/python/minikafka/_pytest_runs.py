@@ -235,7 +235,7 @@ class Runs:
         others = [] if self.setup else [c for c in Cluster._open if not isinstance(c._server, Borrowed)]
         before = [_stats(cluster) for cluster in others]
         yield
-        for cluster, old in zip(others, before):
+        for cluster, old in zip(others, before, strict=True):
             if _stats(cluster) not in (old, None):
                 self.error = OtherCluster(
                     f"the test writes to another cluster, at {cluster.bootstrap_servers}, where explore stages no accidents: "

@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 from base64 import b64decode, b64encode
-from typing import Any, TypedDict, Union
+from typing import Any, TypedDict
 
 __tracebackhide__ = True
 
-Data = Union[str, bytes, None]
+Data = str | bytes | None
 
 
 class Record(dict[str, Any]):

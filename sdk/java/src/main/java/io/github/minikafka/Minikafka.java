@@ -19,6 +19,7 @@ import java.util.stream.Collectors;
 public class Minikafka implements AutoCloseable {
     volatile Server server; // Explore replaces it
     final List<String> options;
+    @SuppressWarnings("this-escape") // TestLifecycle only stores it.
     final TestLifecycle tests = new TestLifecycle(this);
     private volatile List<Object> timeout = List.of();
 

@@ -27,13 +27,12 @@ final class SentCalls {
     }
 
     /** Adds a call. The first one is passed on at once, so that the cluster notes from then on when records are stored. */
-    @SuppressWarnings("deprecation") // Java 11 has no threadId.
     void add(String testFlag, String topic, String id, Throwable error) {
         if (id == null || id.isEmpty()) {
             throw new IllegalArgumentException("minikafka: sent needs a text that the record contains, such as \"order-001\"");
         }
         long nowUs = originUs + System.nanoTime() / 1000;
-        String call = "{\"id\":" + quote(id) + ",\"failed\":" + (error != null) + ",\"caller\":" + Thread.currentThread().getId()
+        String call = "{\"id\":" + quote(id) + ",\"failed\":" + (error != null) + ",\"caller\":" + Thread.currentThread().threadId()
                 + (error == null ? "" : ",\"error\":" + quote(String.format("%.300s", describe(error))))
                 + ",\"site\":" + quote(Server.site())
                 + ",\"after_first_run\":" + (server.firstRunAsker == Thread.currentThread())
