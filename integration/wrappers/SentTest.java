@@ -1,5 +1,6 @@
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static shop.Outcomes.runsOf;
 
@@ -7,7 +8,10 @@ import io.github.minikafka.Finding;
 import io.github.minikafka.Minikafka;
 import io.github.minikafka.MinikafkaExtension;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.ForkJoinPool;
+import java.util.concurrent.Semaphore;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.DynamicTest;
@@ -41,6 +45,27 @@ class SentTest {
         Exception error = new IOException("it has failed");
         IntStream.range(0, 60_000).parallel().forEach(i -> kafka.sent("orders", "order-" + i, error));
         assertTrue(kafka.audit().replaceAll("\\s+", " ").contains("Sends reported: 0 succeeded, 60000 failed."));
+    }
+
+    @Test
+    void commandsNeedNoThreadOfTheCommonPool() {
+        int workers = ForkJoinPool.getCommonPoolParallelism();
+        Semaphore busy = new Semaphore(0);
+        Semaphore released = new Semaphore(0);
+        for (int i = 0; i < workers; i++) {
+            ForkJoinPool.commonPool().execute(() -> {
+                busy.release();
+                released.acquireUninterruptibly();
+            });
+        }
+        try {
+            assertTimeoutPreemptively(Duration.ofMinutes(1), () -> {
+                busy.acquire(workers);
+                kafka.produce("orders", "order-1");
+            });
+        } finally {
+            released.release(workers);
+        }
     }
 
     static void sell(Minikafka cluster) {

@@ -151,7 +151,7 @@ public final class Explore {
     private Stream<DynamicTest> runs() {
         return Stream.generate(this::next).takeWhile(Objects::nonNull).flatMap(List::stream).onClose(() -> {
             answers.close();
-            process.onExit().join();
+            Server.awaitExit(process);
         });
     }
 
@@ -232,7 +232,7 @@ public final class Explore {
             String advice = "\nIf the test's clients belong to another Minikafka, as the beans of a Spring context do, "
                     + "name that one first: Explore.explore(kafka, test)";
             String message = log.join();
-            int exitCode = process.onExit().join().exitValue();
+            int exitCode = Server.awaitExit(process);
             if (message.isEmpty() || exitCode > EXIT_BY_SIGNAL) {
                 message = "minikafka: the process of explore has died with exit code " + exitCode + "\n" + message;
             }

@@ -1,6 +1,5 @@
 package io.github.minikafka;
 
-import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.BufferedReader;
@@ -104,12 +103,12 @@ final class Server {
 
     /** Reports whether a command has failed because a process has died, which the JVM may not have noticed yet. */
     static boolean endsSoon(Process process) {
-        return Unmocked.call(() -> process.onExit().completeOnTimeout(null, 1, TimeUnit.SECONDS).join() != null);
+        return Unmocked.call(() -> process.waitFor(1, TimeUnit.SECONDS));
     }
 
     /** Waits until a process has ended, even if the thread is interrupted, and returns its exit code. */
     static int awaitExit(Process process) {
-        return Unmocked.call(() -> process.onExit().join().exitValue());
+        return Unmocked.call(process::waitFor); // onExit needs the common pool, which a test can fill.
     }
 
     /** Returns the result of a command, or nothing if the cluster's own process has ended. */
@@ -234,9 +233,7 @@ final class Server {
     /** Reports whether the JVM can pass on an argument. Paths must keep the charset of the locale if they fit it. */
     private static boolean fitsLocale(String argument) {
         Charset locale = Charset.forName(System.getProperty("sun.jnu.encoding", "UTF-8"));
-        // Before Java 18, arguments have the default charset, which an option can change.
-        boolean losesUtf8 = locale.equals(UTF_8) && !Charset.defaultCharset().equals(UTF_8);
-        return (losesUtf8 ? US_ASCII : locale).newEncoder().canEncode(argument);
+        return locale.newEncoder().canEncode(argument);
     }
 
     private static void send(Process to, String input) {

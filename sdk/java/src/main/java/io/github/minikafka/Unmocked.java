@@ -13,7 +13,7 @@ final class Unmocked {
     private Unmocked() {}
 
     interface Task<T> {
-        T call() throws IOException;
+        T call() throws IOException, InterruptedException; // Nobody interrupts its thread.
     }
 
     /** Returns the result of a task, or throws its exception. An IOException becomes an UncheckedIOException. */
