@@ -127,7 +127,7 @@ func inNode(t *testing.T, binary string) program {
 
 func inJava(t *testing.T, binary string) program {
 	dir := assemble(t, binary, "java/src/main/java/io/github/minikafka", "io/github/minikafka", runtime.GOOS+"-"+runtime.GOARCH)
-	java := install.Java(t, filepath.Join(dir, "Books.java"), "org.apache.kafka:kafka-clients:4.4.0", "org.junit.jupiter:junit-jupiter-api:5.13.4")
+	java := install.Java(t, filepath.Join(dir, "Books.java"), "org.apache.kafka:kafka-clients:4.4.0", "org.junit.jupiter:junit-jupiter-api:6.1.3")
 	java[slices.Index(java, "-cp")+1] += string(os.PathListSeparator) + dir // The command is a resource.
 	return func(s shop) ([]string, []string) {
 		return slices.Concat(java, []string{strconv.FormatBool(s.Idempotent), s.Protocol}, s.Skip), nil

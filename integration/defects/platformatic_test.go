@@ -13,12 +13,22 @@ import (
 	"github.com/minikafka/minikafka/server/faults"
 )
 
+// withOldPlatformatic runs the test of a fixed defect with an affected release, and with the current one.
+func withOldPlatformatic(t *testing.T, test func(t *testing.T, env []string, affected bool)) {
+	const release = "@platformatic/kafka@2.15.0"
+	t.Run(release, func(t *testing.T) { test(t, install.Node(t, release), true) })
+	test(t, install.Node(t), false)
+}
+
 // An idempotent producer sends a record that is too large, and at the same time one record to each of two partitions. The
 // refused record leaves a gap in the sequence numbers of partition 0. So the broker refuses the next one, but stores that
 // of partition 1. The producer sends both again as a new producer, and the second partition has its record twice.
 func TestPlatformaticDuplicatesRecords(t *testing.T) {
 	t.Parallel()
-	env := install.Node(t, "@platformatic/kafka@2.15.0")
+	withOldPlatformatic(t, duplicatesRecords)
+}
+
+func duplicatesRecords(t *testing.T, env []string, affected bool) {
 	c := minikafka.Start(t, minikafka.Topic("orders", 2, minikafka.TopicConfig("max.message.bytes", "1000")))
 	in, out := start(t, env, "node", "programs/platformatic.js", c.Bootstrap())
 	fmt.Fprintln(in, "0:first")
@@ -28,8 +38,12 @@ func TestPlatformaticDuplicatesRecords(t *testing.T) {
 	out.expect("delivered")
 
 	t.Log(c.Audit())
-	if stored := minikafka.Strings(c.Records("orders", 1)); !slices.Equal(stored, []string{"b", "b"}) {
-		t.Errorf("partition 1 has %q, not b twice", stored)
+	want := []string{"b"}
+	if affected {
+		want = append(want, "b")
+	}
+	if stored := minikafka.Strings(c.Records("orders", 1)); !slices.Equal(stored, want) {
+		t.Errorf("partition 1 has %q, not %q", stored, want)
 	}
 }
 
@@ -64,7 +78,10 @@ func TestPlatformaticReordersRecords(t *testing.T) {
 // first one, again and again. Its call never returns.
 func TestPlatformaticNeverFindsTheNewLeader(t *testing.T) {
 	t.Parallel()
-	env := install.Node(t, "@platformatic/kafka@2.15.0")
+	withOldPlatformatic(t, neverFindsTheNewLeader)
+}
+
+func neverFindsTheNewLeader(t *testing.T, env []string, affected bool) {
 	c := minikafka.Start(t, minikafka.Brokers(2),
 		minikafka.Topic("orders", 2, minikafka.Replicas(0, 0, 1), minikafka.Replicas(1, 1, 0)))
 	c.Broker(1).Shutdown()
@@ -75,6 +92,11 @@ func TestPlatformaticNeverFindsTheNewLeader(t *testing.T) {
 	out.expect("delivered")
 
 	c.Elect("orders", 1, false)
+	if !affected {
+		fmt.Fprintln(in, "0:c 1:d")
+		c.Wait("both records of partition 1", func() bool { return len(c.Records("orders", 1)) == 2 })
+		return
+	}
 	wrong := c.Fault(faults.Fault{APIs: []string{"Produce"}, Brokers: []int32{0}, Effect: faults.Observe, Count: 10})
 	fmt.Fprintln(in, "0:c 1:d")
 	wrong.Wait(10)

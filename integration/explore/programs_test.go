@@ -54,7 +54,7 @@ var defects = []program{
 	{file: "kafkajs.js", name: "transactions", want: "gave-up.*COMMITTING", flags: at("crash-before-answer@EndTxn#1")},
 	{file: "platformatic.js", name: "two_partitions", release: "@platformatic/kafka@2.15.0", want: "Hung", topic: oneLeader, flags: at("leader-moves@orders/1#2")},
 	{file: "platformatic.js", name: "steady", want: "Reordered", topic: oneLeader, flags: at("too-few-replicas@orders/0#2")},
-	{file: "platformatic.js", name: "steady", release: "@platformatic/kafka@2.15.0", want: "Lost.*sequence numbers.*Await each", topic: oneLeader, flags: at("unclean-election@orders/0#1")},
+	{file: "platformatic.js", name: "steady", release: "@platformatic/kafka@2.15.0", want: "Lost.*sequence numbers.*wait for the result of each", topic: oneLeader, flags: at("unclean-election@orders/0#1")},
 	{file: "platformatic.js", name: "exactly_once", want: "Duplicated", flags: at("kill-before-answer@EndTxn#1", input()...)},
 	{file: "confluent.py", name: "pipeline", want: "Hung", flags: at("leader-moves@OffsetFetch#1", input()...)},
 	{file: "confluent.py", name: "exactly_once", want: "Hung", flags: at("no-leader@TxnOffsetCommit#3", input()...)},

@@ -30,8 +30,11 @@ func readFile(t testing.TB, name string) string {
 
 func directoryWith(t testing.TB, name, text string) string {
 	dir := t.TempDir()
-	if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
-		t.Fatal(err)
+	// A version manager must choose the Python for which the packages were installed.
+	for name, text := range map[string]string{name: text, ".python-version": readFile(t, "../../.python-version")} {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
 	}
 	return dir
 }

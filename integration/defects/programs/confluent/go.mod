@@ -2,4 +2,4 @@ module github.com/minikafka/minikafka/integration/defects/programs/confluent
 
 go 1.27.0
 
-require github.com/confluentinc/confluent-kafka-go/v2 v2.15.1
+require github.com/confluentinc/confluent-kafka-go/v2 v2.16.1
