@@ -27,6 +27,7 @@ var workers = map[string]func(w worker){
 	"spool":     worker.spool,
 	"uploader":  worker.uploader,
 	"in-order":  worker.inOrder,
+	"upserting": worker.upserting,
 	"batching":  worker.batching,
 	"slow":      worker.slow,
 	"poller":    worker.poller,
@@ -82,7 +83,7 @@ func (worker) meetsAccident() bool {
 
 const countRuns = "--setup 'printf x >>runs' "
 
-// inOrder is correct.
+// inOrder loses nothing, but repeats a row if it is killed before its commit.
 func (w worker) inOrder() { w.writeAndCommit(w.join(kgo.DisableAutoCommit())) }
 
 // newest begins at the end of a partition for which its group has no offset.
@@ -425,8 +426,8 @@ func TestExploreInterruptsWork(t *testing.T) {
 		"committed input":  {"--only aborted-input@ready -- program isolated", 0, "1 was fine"},
 		"crash loop":       {countRuns + "--only crash-loop@busy -- program marking", 3, `Lost: "row ann".*killed again and again.*Mark a record as done`},
 		"deploy loop":      {countRuns + "--only deploy-loop@busy -- program hurried", 3, `Lost: "row ann".*got SIGTERM.*Commit only what is finished`},
-		"careful in loops": {"--parallel 2 --only crash-loop@busy,deploy-loop@busy -- program in-order", 0, "2 runs with an accident each.*Tried: 2 kinds"},
-		"careful":          {"--parallel 2 --only rebalance@work,frozen-member@work -- program in-order", 0, "2 runs with an accident each.*Tried: 2 kinds"},
+		"careful in loops": {"--parallel 2 --only crash-loop@busy,deploy-loop@busy -- program upserting", 0, "2 runs with an accident each.*Tried: 2 kinds"},
+		"careful":          {"--parallel 2 --only rebalance@work,frozen-member@work -- program upserting", 0, "2 runs with an accident each.*Tried: 2 kinds"},
 	})
 }
 

@@ -3,6 +3,7 @@
 package command_test
 
 import (
+	"fmt"
 	"net"
 	"os"
 	"strings"
@@ -34,5 +35,18 @@ func (w worker) tooOld() {
 	if conn, err := net.Dial("tcp", address); err == nil {
 		_, _ = conn.Write(kmsg.NewRequestFormatter().AppendRequest(nil, &kmsg.ProduceRequest{Version: 2, Acks: 1}, 1))
 		_, _ = conn.Read(make([]byte, 1))
+	}
+}
+
+// upserting is correct. It writes a repeated row over the first one.
+func (w worker) upserting() {
+	c := w.join(kgo.DisableAutoCommit())
+	for {
+		c.PollFetches(w.ctx).EachRecord(func(r *kgo.Record) {
+			row, _ := os.OpenFile(w.file("rows-"+string(r.Value)), os.O_CREATE|os.O_WRONLY, 0o600)
+			defer row.Close()
+			_, _ = fmt.Fprintf(row, "row %s\n", r.Value)
+			_ = c.CommitRecords(w.ctx, r)
+		})
 	}
 }
