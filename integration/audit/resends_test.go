@@ -23,6 +23,9 @@ func TestPartlyRefusedRequest(t *testing.T) {
 		t.Run(c.Name, func(t *testing.T) {
 			t.Parallel()
 			p := c.Install(t)
+			if c.Name == "platformatic" {
+				p = c.Release(t, p, "2.15.0") // 2.20.0 repeats only the refused records.
+			}
 			p.Env = append(p.Env, "ACKS=-1", "RETRIES=1000")
 			cluster := minikafka.Start(t, minikafka.Topic(topic, 3), minikafka.WaitTimeout(libraries.Starting))
 			cluster.Fault(faults.Fault{APIs: []string{"Produce"}, Topic: topic, Partitions: []int32{1}, Error: "NOT_LEADER_OR_FOLLOWER", Count: 2})
