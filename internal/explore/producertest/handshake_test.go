@@ -62,8 +62,9 @@ func TestCodeMayConnectAgainAtOnce(t *testing.T) {
 		}
 	}
 	mustPass(t, testShop(t, neverPauses, only("dropped-handshake")))
-	if n := attempts.Load(); n < 100 || n >= giveUpAfter {
-		t.Errorf("%d attempts have failed, want hundreds", n)
+	// The outage drops 1,000 connections. An attempt makes about ten, depending on the release of franz-go.
+	if n := attempts.Load(); n < 50 || n >= giveUpAfter {
+		t.Errorf("%d attempts have failed, want about 100", n)
 	}
 }
 
