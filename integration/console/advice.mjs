@@ -4,7 +4,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { open, orders, repeat, run, start } from './harness.mjs'
 
-/** @typedef {Awaited<ReturnType<open>>} UI */
+/** @typedef {Awaited<ReturnType<typeof open>>} UI */
 
 const oneBroker = ['--brokers=1', '--set=offsets.topic.num.partitions=1']
 

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { freePort, open, orders, repeat, start } from './harness.mjs'
 
-/** @typedef {Awaited<ReturnType<open>>} UI */
+/** @typedef {Awaited<ReturnType<typeof open>>} UI */
 
 /** @param {import('node:test').TestContext} t @param {string[]} args */
 async function begin(t, ...args) {

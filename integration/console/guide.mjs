@@ -14,7 +14,7 @@ function says(words) {
   return [...words.matchAll(/["`](.+?)["`]/g)].map(match => match[1])
 }
 
-/** Clicks the buttons that some words of the guide name. @param {Awaited<ReturnType<open>>} ui @param {string} words */
+/** Clicks the buttons that some words of the guide name. @param {Awaited<ReturnType<typeof open>>} ui @param {string} words */
 async function click(ui, words) {
   for (const name of says(words)) await ui.page.getByRole('button', { name, exact: true }).click()
 }

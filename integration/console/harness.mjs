@@ -151,7 +151,7 @@ export async function open(t, url, timezoneId = 'UTC') {
   }
 }
 
-/** Runs both copies of the clicks. @param {Awaited<ReturnType<open>>} ui @param {RegExp} [finding] what they must fail with */
+/** Runs both copies of the clicks. @param {Awaited<ReturnType<typeof open>>} ui @param {RegExp} [finding] what they must fail with */
 export async function repeat(ui, finding) {
   const script = await ui.copy('Shell script'), source = await ui.copy('Go test'), file = join(folder, 'replay_test.go')
   await writeFile(file, source)

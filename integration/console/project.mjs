@@ -20,7 +20,7 @@ async function startProject(t) {
   return cluster
 }
 
-/** Reads the topic orders with a new consumer, which commits only offset 4 of one partition. @param {Awaited<ReturnType<start>>} cluster @param {string} clientId */
+/** Reads the topic orders with a new consumer, which commits only offset 4 of one partition. @param {Awaited<ReturnType<typeof start>>} cluster @param {string} clientId */
 async function readOnce(cluster, clientId) {
   const consumer = cluster.client(clientId).consumer({ groupId: 'billing', maxWaitTimeInMs: 100 })
   await consumer.subscribe({ topic: 'orders', fromBeginning: true })

@@ -10,7 +10,7 @@ const accidents = ['crash-before-write', 'crash-before-replication', 'crash-befo
 /** How long the user waits for a response before the next click. */
 const patienceMs = 2000
 
-/** Returns what a user does, by name. @param {Awaited<ReturnType<start>>} cluster @param {Awaited<ReturnType<open>>} ui @param {(below: number) => number} random */
+/** Returns what a user does, by name. @param {Awaited<ReturnType<typeof start>>} cluster @param {Awaited<ReturnType<typeof open>>} ui @param {(below: number) => number} random */
 function actionsOf(cluster, { page, press }, random) {
   const pick = (/** @type {string[]} */ ...some) => some[random(some.length)]
   const responded = () => page.locator('#waiting p').first().waitFor({ state: 'detached', timeout: patienceMs }).catch(() => {})

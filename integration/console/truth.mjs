@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { folder, freePort, generator, open, start } from './harness.mjs'
 
-/** @typedef {Awaited<ReturnType<open>>} UI */
+/** @typedef {Awaited<ReturnType<typeof open>>} UI */
 
 const seed = Number(process.env.MINIKAFKA_SEED ?? 1), tailRows = 50, hourMs = 3600000
 const values = '#Records tbody td:nth-child(5)'
