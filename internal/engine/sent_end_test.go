@@ -74,6 +74,7 @@ func TestNextCheckAfterSent(t *testing.T) {
 		"two events with one id":     {steps: steps{sendingValue("order-1 a"), sendingValue("order-1 b"), one}, logs: warning},
 		"a duplicate without an id":  {steps: steps{resending("a pen"), store, one}, next: `Duplicated: "a pen"`},
 		"a duplicate with two calls": {steps: steps{duplicate, one, one}},
+		"a duplicate like that one":  {steps: steps{duplicate, one, one, looking, resending("a pen")}, next: "1 record was duplicated"},
 		"a duplicate with an error":  {steps: steps{store, one, resending("order-2"), failed}, logs: warning},
 	} {
 		t.Run(name, func(t *testing.T) {

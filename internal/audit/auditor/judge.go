@@ -121,7 +121,7 @@ func (s *snapshot) report(expected []Expectation) *audit.Report {
 	byName := func(a, b *evidence) int { return cmp.Compare(a.name, b.name) }
 	for _, e := range slices.SortedFunc(maps.Values(s.topics), byName) {
 		if s.calls[e.name].Sent != nil {
-			e.sources = map[namedRecord][]occurrence{}
+			e.sources = map[namedRecord][]source{}
 		}
 		e.clientEvidence = s.clients
 		named[e.name] = append(named[e.name], e)

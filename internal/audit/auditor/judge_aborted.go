@@ -186,6 +186,6 @@ func (e *evidence) reportAborted(o occurrence) {
 		Cause: "the producer asked to commit a transaction that was aborted because " + o.commit.why + ", and did not send the records again",
 	}
 	setRemedy(&f, o.commit.remedy)
-	e.noteSource(audit.Abandoned, f.Partition, o, f.All...)
+	e.noteSource(audit.Abandoned, f.Partition, source{o, o.asOrigin()}, f.All...)
 	e.report.addFrom(o.asOrigin(), f, o.commit.event)
 }

@@ -178,11 +178,19 @@ func (a *resolvedAttempt) asOrigin() basis.Origin {
 	return basis.Origin{Topic: a.partition.topic, What: "attempt", Number: a.order}
 }
 
+// epochOrigin returns the origin of the records that the partition has lost from a leader epoch.
+func (p *partitionEvidence) epochOrigin(epoch int32) basis.Origin {
+	return basis.Origin{Topic: p.topic, Partition: p.id, What: "epoch", Number: int64(epoch)}
+}
+
 func joinFindings(f, other *audit.Finding) {
 	f.First, f.Last = min(f.First, other.First), max(f.Last, other.Last)
 	f.Count += other.Count
 	f.All = append(f.All, other.All...)
 	f.Basis.Origins = f.Basis.Origins.Add(other.Basis.Origins)
+	if f.Basis.Replaced == nil { // Otherwise both are parts of one finding, and share it.
+		f.Basis.Replaced = other.Basis.Replaced
+	}
 	f.Basis.Identified += other.Basis.Identified
 	f.Basis.Promised = append(f.Basis.Promised, other.Basis.Promised...)
 	for _, line := range other.Seen { // Its records may have met other outages.
@@ -235,14 +243,20 @@ type namedRecord struct {
 	partition int32
 }
 
-// noteSource remembers the occurrence behind a record of a finding, if the topic has calls of Sent.
-func (e *evidence) noteSource(kind audit.Kind, partition int32, o occurrence, named ...audit.Record) {
-	if e.sources == nil || !o.hasBatch() {
+// source is the occurrence behind a record of a finding, and the origin under which the finding counts it.
+type source struct {
+	occurrence
+	origin basis.Origin
+}
+
+// noteSource remembers the source of a record of a finding, if the topic has calls of Sent.
+func (e *evidence) noteSource(kind audit.Kind, partition int32, s source, named ...audit.Record) {
+	if e.sources == nil || !s.hasBatch() {
 		return
 	}
 	for _, r := range named {
 		key := namedRecord{r, kind, partition}
-		e.sources[key] = append(e.sources[key], o)
+		e.sources[key] = append(e.sources[key], s)
 	}
 }
 

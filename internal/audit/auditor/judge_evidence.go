@@ -34,8 +34,8 @@ type evidence struct {
 	extraCopies int64 // copies of messages beyond their first
 	// clientEvidence is only set for a report.
 	clientEvidence
-	// sources are the occurrences behind the records that findings name. It is nil unless the topic has calls of Sent.
-	sources map[namedRecord][]occurrence
+	// sources are those of the records that findings name. It is nil unless the topic has calls of Sent.
+	sources map[namedRecord][]source
 }
 
 // partitionEvidence is the evidence of a partition.
@@ -459,7 +459,7 @@ func (e *evidence) contents(p *partitionEvidence, wanted func(epoch int32, first
 			if o.text != nil {
 				found[position{a.epoch, o.offset()}] = o.text.record(o.offset(), o.timestampMs)
 				if !o.isStored() && o.errorCode == 0 {
-					e.noteSource(audit.Lost, p.id.Partition, o, o.text.record(o.offset(), o.timestampMs))
+					e.noteSource(audit.Lost, p.id.Partition, source{o, p.epochOrigin(a.epoch)}, o.text.record(o.offset(), o.timestampMs))
 				}
 			}
 		}

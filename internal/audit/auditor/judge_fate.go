@@ -183,6 +183,6 @@ func (t *trace) find(kind audit.Kind, m *message, o occurrence, cause string, fi
 		}
 	}
 	f.All = t.report.named(m.text(), f.First, o.timestampMs)
-	t.noteSource(kind, f.Partition, m.last(), f.All...)
+	t.noteSource(kind, f.Partition, source{m.last(), m.first().asOrigin()}, f.All...)
 	t.report.addFrom(m.first().asOrigin(), f, o.events...)
 }

@@ -108,7 +108,7 @@ func (e *evidence) losses(p *partitionEvidence, disk diskFailure) {
 			e.report.noteUnnamed()
 		}
 		if f.Kind != audit.Unavailable {
-			f.Basis.Origins = basis.Origins{originOf(&f, p.id, "epoch", int64(x.epoch)): f.Count}
+			f.Basis.Origins = basis.Origins{p.epochOrigin(x.epoch): f.Count}
 		}
 		if x.mixed {
 			noteOn(e.report.Report, basis.AnyTopic, "Many producers have written to one partition in turn: old records are not told apart by producer.")

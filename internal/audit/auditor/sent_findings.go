@@ -117,6 +117,7 @@ func (c *sentCheck) findingOf(kind audit.Kind, id *sent.ID, f audit.Finding, fir
 	f.Count = 1
 	f.Basis.Identified = 1
 	f.Basis.Origins = nil // The calls end with their test.
+	f.Basis.Replaced = nil
 	f.All = []audit.Record{{Offset: first, Time: called, Value: id.Text, ID: id.Text}}
 	if f.Time.IsZero() {
 		f.Time = called

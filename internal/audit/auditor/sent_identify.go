@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/minikafka/minikafka/internal/audit/advice"
+	"github.com/minikafka/minikafka/internal/audit/basis"
 	"github.com/minikafka/minikafka/internal/audit/sent"
 	"github.com/minikafka/minikafka/internal/base/lists"
 	"github.com/minikafka/minikafka/log"
@@ -23,7 +24,7 @@ type auditedRecord struct {
 	audit.Record
 	ids []sent.Number
 	// source is nil if only the beginning of the record is remembered.
-	source *occurrence
+	source *source
 }
 
 // auditedRecords are the findings of the other rules, sorted by what is known of their ids.
@@ -51,6 +52,7 @@ func (c *sentCheck) identifyFindings() *auditedRecords {
 			continue
 		}
 		var others, unknown []audit.Record
+		f.Basis.Replaced = basis.Origins{}
 		for _, r := range f.All {
 			if c.isOld(&f, r) {
 				others = append(others, r)
@@ -59,6 +61,9 @@ func (c *sentCheck) identifyFindings() *auditedRecords {
 			switch identified := c.identify(&f, r, decoded); {
 			case len(identified.ids) > 0:
 				c.noteAudited(a, identified)
+				if identified.source != nil {
+					f.Basis.Replaced[identified.source.origin]++
+				}
 			case identified.source != nil:
 				others = append(others, r)
 			default:
@@ -110,7 +115,7 @@ func (c *sentCheck) noteUncommittedRecord(all *auditedRecords, f *audit.Finding,
 	for _, number := range c.Find(whole) {
 		c.Visible = true
 		c.noteUndelivered(number)
-		all.uncommitted[number] = append(all.uncommitted[number], &auditedRecord{finding: f, Record: reportRecord(whole, -1), source: &o})
+		all.uncommitted[number] = append(all.uncommitted[number], &auditedRecord{finding: f, Record: reportRecord(whole, -1), source: &source{occurrence: o}})
 	}
 }
 
@@ -155,8 +160,8 @@ func (c *sentCheck) identify(f *audit.Finding, r audit.Record, decoded map[*reso
 	return &auditedRecord{finding: f, Record: r, ids: slices.Clone(c.Find(whole)), source: o}
 }
 
-// takeSource returns each of the occurrences that look like a record once, and then nil.
-func (c *sentCheck) takeSource(f *audit.Finding, r audit.Record) *occurrence {
+// takeSource returns each of the sources that look like a record once, and then nil.
+func (c *sentCheck) takeSource(f *audit.Finding, r audit.Record) *source {
 	key := namedRecord{r, f.Kind, f.Partition}
 	if f.IsLoss() {
 		key.kind = audit.Lost

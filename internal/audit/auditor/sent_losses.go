@@ -130,7 +130,7 @@ func (l *lossCheck) hadNoCall(number sent.Number, r *auditedRecord) bool {
 	if !isOwn || slices.ContainsFunc(r.ids, accountsForIt) || !l.canCompare(r, number) {
 		return false
 	}
-	return r.source.isSendTime(r.source.timestampMs) && bySending(l.survivors()[number].latest, *r.source) < 0
+	return r.source.isSendTime(r.source.timestampMs) && bySending(l.survivors()[number].latest, r.source.occurrence) < 0
 }
 
 // canCompare reports whether the journal still has a record, and all copies of its id. If not, the report says so.

@@ -10,6 +10,8 @@ import (
 type Finding struct {
 	// Origins are where its records come from. Findings that describe the present, such as missing records, have none.
 	Origins Origins
+	// Replaced is the part of Origins that the finding no longer counts, because the calls of Sent decide those records.
+	Replaced Origins
 	// Identified is the number of its records that are reported under the ids of Sent.
 	Identified int64
 	// Promised has the first offsets of those among them that break the promise of a successful send: they are lost, or
