@@ -3,6 +3,10 @@ import static org.junit.jupiter.api.Assertions.*;
 import io.github.minikafka.*;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
+import java.net.BindException;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.net.URI;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.clients.producer.KafkaProducer;
@@ -10,6 +14,8 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.opentest4j.TestAbortedException;
 import shop.Outcomes;
@@ -67,6 +73,29 @@ class SharedTest {
         String address = Base.kafka.bootstrapServers();
         Outcomes.require(1, Map.of(), Third.class); // Surefire starts JUnit anew for each class of a fork, and for a rerun.
         assertEquals(address, Base.kafka.bootstrapServers());
+    }
+
+    static class WithoutClients {
+        @RegisterExtension
+        static final MinikafkaExtension kafka = new MinikafkaExtension("--brokers=1");
+
+        @Test
+        void connectsNoClient() {
+            assertEquals(List.of(), kafka.topics());
+        }
+    }
+
+    @Test
+    @EnabledOnOs(OS.LINUX)
+    void guardsItsPortUntilJUnitStartsAnew() throws Exception {
+        var address = new InetSocketAddress("127.0.0.1", URI.create("//" + WithoutClients.kafka.bootstrapServers()).getPort());
+        for (int start = 0; start < 2; start++) {
+            Outcomes.require(1, Map.of(), WithoutClients.class);
+            try (var intruder = new Socket()) {
+                intruder.setReuseAddress(false);
+                assertThrows(BindException.class, () -> intruder.bind(address));
+            }
+        }
     }
 
     static class StaticProducer {
