@@ -13,6 +13,12 @@ runs:
       with:
         distribution: temurin
         java-version: "25"
+    - name: Let the runner's Maven fetch Maven 3.10
+      shell: bash
+      run: |
+        cd "$RUNNER_TEMP"
+        mvn --quiet --batch-mode dependency:unpack -Dartifact=org.apache.maven:apache-maven:3.10.3:tar.gz:bin -DoutputDirectory=.
+        echo "$PWD"/apache-maven-*/bin >>"$GITHUB_PATH"
     - uses: actions/setup-python@v6
       with:
         python-version: | # The last one is the default.
