@@ -6,7 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/minikafka/minikafka/internal/base/notify"
 	"github.com/minikafka/minikafka/replication/fabric"
 )
 
@@ -27,7 +26,7 @@ func (c *Client) Settle(ctx context.Context, topics []string) error {
 
 func (c *Controller) awaitApplied(ctx context.Context, msg *awaitApplied) error {
 	index := c.Image().Index
-	patience := notify.NewTimer(impairedPatience)
+	patience := time.NewTimer(impairedPatience)
 	defer patience.Stop()
 	patient := true
 	for {

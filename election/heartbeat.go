@@ -59,9 +59,7 @@ func (c *Client) setLockedOut(lockedOut bool) {
 func (c *Client) beat() (registerAgain bool) {
 	timer := time.NewTimer(c.heartbeatInterval())
 	defer timer.Stop()
-	// The first heartbeat needs no timer. In a synctest bubble, timers that are due at once can crash Go's race detector
-	// (https://go.dev/issue/78156).
-	c.kick.ring()
+	c.kick.ring() // The first heartbeat is sent at once.
 	ready := c.cfg.Ready // nil once the broker is ready
 	for {
 		select {

@@ -47,7 +47,7 @@ const shortestInterval = 10 * time.Millisecond
 // the broker stops. A change of the config takes effect at once, not after the old interval.
 func (b *Broker) every(config string, f func(now time.Time)) {
 	interval := max(b.Static.Ms(config), shortestInterval)
-	timer := notify.NewTimer(interval)
+	timer := time.NewTimer(interval)
 	defer timer.Stop()
 	for {
 		changed := b.reconfigured.Next() // before the config is read, so that no change is missed

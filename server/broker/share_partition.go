@@ -12,7 +12,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/minikafka/minikafka/internal/base/durations"
-	"github.com/minikafka/minikafka/internal/base/notify"
 	"github.com/minikafka/minikafka/replication"
 	"github.com/minikafka/minikafka/server/internal/coordinator"
 	"github.com/minikafka/minikafka/server/internal/share"
@@ -29,7 +28,7 @@ type SharePartition struct {
 	Epoch   int32           // the leader epoch
 	ctx     context.Context // The share-partition's own life.
 	cancel  context.CancelFunc
-	expiry  *notify.Timer // fires when a lock may have expired
+	expiry  *time.Timer // fires when a lock may have expired
 
 	mu     sync.Mutex
 	state  *share.Partition
@@ -44,7 +43,7 @@ type SharePartition struct {
 
 func newSharePartition(b *Broker, name sharecoordinator.Partition, r *replication.Replica, epoch int32) *SharePartition {
 	p := &SharePartition{
-		b: b, name: name, Replica: r, Epoch: epoch, expiry: notify.NewTimer(durations.Forever), watchers: map[chan<- struct{}]struct{}{},
+		b: b, name: name, Replica: r, Epoch: epoch, expiry: time.NewTimer(durations.Forever), watchers: map[chan<- struct{}]struct{}{},
 	}
 	p.ctx, p.cancel = context.WithCancel(b.Ctx)
 	p.state = share.New(p.limits)

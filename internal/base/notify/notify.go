@@ -48,7 +48,7 @@ func Closed(c <-chan struct{}) bool {
 // Sleep waits for a time, or until ctx ends. It reports whether the whole time has passed.
 func Sleep(ctx context.Context, d time.Duration) bool {
 	if d <= 0 {
-		return ctx.Err() == nil // See [Timer].
+		return ctx.Err() == nil
 	}
 	select {
 	case <-time.After(d):

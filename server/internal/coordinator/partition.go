@@ -12,7 +12,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/minikafka/minikafka/election"
-	"github.com/minikafka/minikafka/internal/base/notify"
 	"github.com/minikafka/minikafka/server/internal/coordinator/timeline"
 )
 
@@ -52,7 +51,7 @@ type partition struct {
 	writes   writes
 	// tooFewReplicas is set while appends fail for that reason, which is logged once.
 	tooFewReplicas bool
-	clock          *notify.Timer // for the next timer, timeout or flush
+	clock          *time.Timer // for the next timer, timeout or flush
 }
 
 // event is a function to be run by the partition's goroutine.
@@ -142,7 +141,7 @@ func (p *partition) run() {
 	if p.before != nil {
 		<-p.before // It has been closed, or has failed.
 	}
-	p.clock = notify.NewTimer(time.Hour)
+	p.clock = time.NewTimer(time.Hour)
 	defer p.clock.Stop()
 	moved := make(chan struct{}, 1)
 	defer p.log.Watch(moved)()

@@ -11,7 +11,6 @@ import (
 	"github.com/minikafka/minikafka/election"
 	"github.com/minikafka/minikafka/internal/base/durations"
 	"github.com/minikafka/minikafka/internal/base/fetched"
-	"github.com/minikafka/minikafka/internal/base/notify"
 	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/replication"
 	"github.com/minikafka/minikafka/server/broker"
@@ -287,7 +286,7 @@ const paceOfEmpty = time.Millisecond
 // wait returns when there is enough to read or an error to return, after the client's maximum
 // wait, or when the client is gone (DelayedFetch).
 func (f *fetching) wait() {
-	timer := notify.NewTimer(durations.Millis(f.q.MaxWaitMillis))
+	timer := time.NewTimer(durations.Millis(f.q.MaxWaitMillis))
 	defer timer.Stop()
 	ended := f.r.Ctx.Done()
 	signal := make(chan struct{}, 1)

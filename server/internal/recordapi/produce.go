@@ -11,7 +11,6 @@ import (
 	"github.com/minikafka/minikafka/election"
 	"github.com/minikafka/minikafka/internal/audit/auditor"
 	"github.com/minikafka/minikafka/internal/base/durations"
-	"github.com/minikafka/minikafka/internal/base/notify"
 	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/replication"
 	"github.com/minikafka/minikafka/server/broker"
@@ -266,7 +265,7 @@ func (p *producing) wait() error {
 		return err
 	}
 	if p.q.Acks == broker.AcksAll {
-		timer := notify.NewTimer(durations.Millis(max(p.q.TimeoutMillis, 0)))
+		timer := time.NewTimer(durations.Millis(max(p.q.TimeoutMillis, 0)))
 		defer timer.Stop()
 		if err := p.await((*replication.Pending).Committed, timer.C); err != nil {
 			return err
@@ -285,7 +284,7 @@ func (p *producing) wait() error {
 }
 
 // await waits until all appends have reached a state, or until the timeout.
-func (p *producing) await(reached func(*replication.Pending) <-chan struct{}, timeout <-chan struct{}) error {
+func (p *producing) await(reached func(*replication.Pending) <-chan struct{}, timeout <-chan time.Time) error {
 	for i := range p.parts {
 		if p.parts[i].pending == nil {
 			continue

@@ -3,12 +3,12 @@ package shareapi
 import (
 	"errors"
 	"slices"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka/internal/base/durations"
-	"github.com/minikafka/minikafka/internal/base/notify"
 	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/server/broker"
 	"github.com/minikafka/minikafka/server/internal/share"
@@ -78,7 +78,7 @@ func shareSession(r *broker.Request, q *kmsg.ShareFetchRequest, m share.Member, 
 	if connection == nil {
 		connection = r
 	}
-	timeout := notify.NewTimer(durations.Millis(q.MaxWaitMillis))
+	timeout := time.NewTimer(durations.Millis(q.MaxWaitMillis))
 	defer timeout.Stop()
 	for sessions := r.Broker.Shares.Sessions; ; {
 		ended := sessions.Ended()

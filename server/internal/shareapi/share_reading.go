@@ -9,7 +9,6 @@ import (
 
 	"github.com/minikafka/minikafka/internal/base/durations"
 	"github.com/minikafka/minikafka/internal/base/fetched"
-	"github.com/minikafka/minikafka/internal/base/notify"
 	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/replication"
 	"github.com/minikafka/minikafka/server/broker"
@@ -89,7 +88,7 @@ func (f *shareFetching) open(p *fetchedPart) (err error) {
 
 // run acquires records once there are enough or the maximum wait is over.
 func (f *shareFetching) run() {
-	timeout := notify.NewTimer(durations.Millis(f.q.MaxWaitMillis))
+	timeout := time.NewTimer(durations.Millis(f.q.MaxWaitMillis))
 	defer timeout.Stop()
 	for !f.try(false) {
 		select {
