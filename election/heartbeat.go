@@ -59,7 +59,7 @@ func (c *Client) setLockedOut(lockedOut bool) {
 func (c *Client) beat() (registerAgain bool) {
 	timer := time.NewTimer(c.heartbeatInterval())
 	defer timer.Stop()
-	c.kick.ring() // The first heartbeat is sent at once.
+	c.kick.ring()        // The first heartbeat is sent at once.
 	ready := c.cfg.Ready // nil once the broker is ready
 	for {
 		select {
