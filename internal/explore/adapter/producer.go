@@ -34,9 +34,10 @@ type Producer struct {
 	// In is its standard input.
 	In io.WriteCloser
 
-	// opened is closed when Open has returned. instance is nil if that has failed.
-	opened   chan struct{}
-	instance *process.Instance
+	// isOpening is set when Open begins, and opened is closed when it has returned. instance is nil if it has failed.
+	isOpening atomic.Bool
+	opened    chan struct{}
+	instance  *process.Instance
 	// ended is closed when err says how the process has ended.
 	ended chan struct{}
 	err   error
@@ -61,6 +62,7 @@ func (p *Producer) Open(ctx context.Context, to workload.Listener) error {
 
 // start starts the process. take gets the lines of its standard output, and explain turns its end into an error.
 func (p *Producer) start(ctx context.Context, to workload.Listener, take func(string), explain func(exit) error) (err error) {
+	p.isOpening.Store(true)
 	defer close(p.opened)
 	lines := &Lines{Take: take, maxBytes: longestLineBytes}
 	p.command.Stdout = untilHang{p, lines}
@@ -139,6 +141,9 @@ func (p *Producer) isOpen() bool { return notify.Closed(p.opened) && p.instance 
 
 // Kill ends the process with all its children, and waits for that.
 func (p *Producer) Kill() {
+	if p.isOpening.Load() {
+		<-p.opened // A process that is just starting has no guard yet, and would outlive an interrupted command.
+	}
 	if p.isOpen() {
 		p.instance.Kill()
 	}
