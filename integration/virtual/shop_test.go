@@ -20,7 +20,7 @@ func placeOrder(ctx context.Context, client *kgo.Client, id string) error {
 }
 
 func send(ctx context.Context, client *kgo.Client, topic, id string) error {
-	record := &kgo.Record{Topic: topic, Value: []byte(id)}
+	record := &kgo.Record{Topic: topic, Key: []byte(id), Value: []byte(id)}
 	return client.ProduceSync(ctx, record).FirstErr()
 }
 
