@@ -39,6 +39,9 @@ func read(t testing.TB, dir string) files {
 		hasNoData := e.Name() == "reserve" || e.Name() == "lock" // Windows has a lock file while the directory is in use
 		if e.Type().IsRegular() && !hasNoData {
 			data, err := os.ReadFile(filepath.Join(dir, e.Name()))
+			if errors.Is(err, os.ErrNotExist) { // A thread of a traced child has finished a rename since the listing.
+				return read(t, dir)
+			}
 			must(t, err)
 			all[e.Name()] = string(data)
 		}
