@@ -1,7 +1,5 @@
 """Builds the wheel when pip installs from a clone or a git URL, and the source distribution (PEP 517)."""
 
-from __future__ import annotations
-
 import os
 import shutil
 import subprocess

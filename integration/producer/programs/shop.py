@@ -1,7 +1,5 @@
 """A producer with one of the behaviours that verdicts_test.go lists."""
 
-from __future__ import annotations
-
 import os
 
 from confluent_kafka import KafkaError, KafkaException, Producer

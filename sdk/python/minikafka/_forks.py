@@ -1,7 +1,5 @@
 """What the process that has started a cluster shares with its forks. A pool of workers may serve many tests."""
 
-from __future__ import annotations
-
 from mmap import mmap
 
 from ._real import os

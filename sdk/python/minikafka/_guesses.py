@@ -1,7 +1,5 @@
 """Makes a call that someone has guessed work, or leads to the right one."""
 
-from __future__ import annotations
-
 import functools
 import inspect
 import re

@@ -1,7 +1,5 @@
 """Nodes, accidents and faults of a cluster."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Literal
 

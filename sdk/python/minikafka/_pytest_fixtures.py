@@ -1,7 +1,5 @@
 """Finds the fixture that starts the cluster of an explored test, and makes pytest set it up again for each run."""
 
-from __future__ import annotations
-
 import copy
 import os
 import re

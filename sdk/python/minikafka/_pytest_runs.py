@@ -1,7 +1,5 @@
 """The runs of one explored test of pytest. Each has the usual setup, call and teardown."""
 
-from __future__ import annotations
-
 import signal
 import threading
 from collections.abc import Iterator

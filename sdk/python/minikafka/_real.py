@@ -4,8 +4,6 @@ A mock replaces an attribute of a module, and freezegun, pyfakefs and pytest-sub
 for other names of it. They do not find the copies that this module makes.
 """
 
-from __future__ import annotations
-
 import importlib
 import importlib.util
 import sys

@@ -1,7 +1,5 @@
 """The result of an audit."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 from typing import Literal, TypedDict, get_args
 

@@ -1,7 +1,5 @@
 """Records, and the state of a cluster. The keys are those that the command prints with --json."""
 
-from __future__ import annotations
-
 from base64 import b64decode, b64encode
 from typing import Any, TypedDict
 
