@@ -47,7 +47,7 @@ test('committed offsets', withCluster(async (kafka) => {
   await kafka.resetGroup('readers', { to: 'end', topics: ['orders/1'] })
   assert.equal(await kafka.committedOffset('readers', 'orders', 0), -1)
   assert.equal(await kafka.committedOffset('readers', 'orders', 1), 2)
-  await assert.rejects(kafka.committedOffset('readers', 'orders'), /The method is committedOffset/)
+  await assert.rejects(kafka.committedOffset('readers', 'orders'), /the partition is missing/)
 }, { topics: { orders: 2 } }))
 
 test('single records', withCluster(async (kafka) => {
@@ -59,35 +59,21 @@ test('single records', withCluster(async (kafka) => {
   assert.deepEqual((await kafka.records('orders'))[1].headers, [{ key: 'source', value: 'shop' }])
 }))
 
-test('wrong arguments lead to the right ones', withCluster(async (kafka) => {
-  await assert.rejects(kafka.produce('orders', 'a', 'b'), /The method is produce\(topic: string/)
+test('wrong arguments are named', withCluster(async (kafka) => {
+  await assert.rejects(kafka.produce('orders', 'a', 'b'), /'b' in the place of a partition/)
   await assert.rejects(kafka.produce('orders', 0, ['a']), /the partition comes after/)
   await assert.rejects(kafka.produce('orders', [{ id: 1 }]), /JSON.stringify/)
-  await assert.rejects(kafka.produce({ topic: 'orders', messages: [] }), /The method is produce/)
-  await assert.rejects(kafka.createTopic({ topic: 'bills' }), /The method is createTopic/)
-  await assert.rejects(kafka.waitLeader('orders'), /The method is waitLeader/)
+  await assert.rejects(kafka.produce({ topic: 'orders', messages: [] }), /the records are missing/)
+  await assert.rejects(kafka.createTopic({ topic: 'bills' }), /in the place of a text/)
+  await assert.rejects(kafka.waitLeader('orders'), /write TOPIC\/PARTITION/)
   await assert.rejects(kafka.waitIsr('orders', 0, [kafka.waitLeader('orders', 0)]), /await it first/)
-  await assert.rejects(kafka.fault({ api: 'Produce', times: 2 }), /FaultOptions has: .*count/)
+  await assert.rejects(kafka.fault({ api: 'Produce', times: 2 }), /unknown flag: --times/)
   await assert.rejects(kafka.waitIsr('orders', 0, [0], { timeout: 50 }), /timed out/)
   assert.deepEqual(await kafka.records('orders'), [])
 }, { topics: 'orders' }))
 
-test('wrong names lead to the right ones', async (t) => {
-  const said = warnings(t)
-  await withCluster((kafka) => {
-    assert.match(said(), /'config' is ignored. Did you mean 'configs'[^]*'topic' is ignored. Did you mean 'topics'/)
-    for (const [object, guess, says] of [
-      [kafka, 'killBroker', /mean:\n {2}broker\(id\).crash\(\)/],
-      [kafka, 'alterTopicConfig', /mean:\n {2}setTopicConfig\(/],
-      [kafka, 'consume', /mean:\n {2}records\(/],
-      [kafka.broker(1), 'kill', /mean:\n {2}crash\(\)/],
-      [kafka.leader('orders', 0), 'id', /waitLeader/],
-      [kafka, 'then', /^$/],
-    ]) {
-      assert.equal(object[guess], undefined)
-      assert.match(said(), says)
-    }
-  }, { config: {}, topic: 'orders' })()
+test('an unknown option is refused', async () => {
+  await assert.rejects(withCluster(() => {}, { config: {} }), /unknown option 'config': choose from .*configs/)
 })
 
 test('the end of a test', async (t) => {

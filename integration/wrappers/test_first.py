@@ -8,7 +8,7 @@ pytest_plugins = ["pytester"]
 
 
 def test_too_few_replicas():
-    with Cluster(num_brokers=3, topic="bills", config={"min.insync.replicas": 2}) as kafka:
+    with Cluster(brokers=3, topics=["bills"], configs={"min.insync.replicas": 2}) as kafka:
         kafka.create_topic("orders", 1, 3)
         leader = kafka.leader("orders", 0)
         assert leader == kafka.broker(leader.id) != kafka.controller(leader.id)
@@ -58,32 +58,26 @@ def test_committed_offsets(kafka):
 
 
 def test_lists_and_dicts(kafka):
-    kafka.create_topic("orders", num_partitions=1, replicas=2)
+    kafka.create_topic("orders", partitions=1, replication_factor=2)
     kafka.expect("orders", "a", "b", "c")
     kafka.produce("orders", ["a", b"b"], "c", headers={"source": "shop"})
     assert [(r.value, r.headers) for r in kafka.records("orders")] == [(v, [("source", b"shop")]) for v in (b"a", b"b", b"c")]
 
 
 @pytest.mark.parametrize(
-    "guess, says",
+    "call, says",
     [
-        (lambda k: k.kill_broker(1), r"mean:\n  broker\(...\).crash\(\)"),
-        (lambda k: k.broker(1).kill(), r"mean:\n  crash\(\)"),
-        (lambda k: k.alter_topic_config("orders", {}), r"mean:\n  set_topic_config\(topic, configs"),
-        (lambda k: k.wait_for_isr("orders", 0), r"mean:\n  wait_isr\("),
-        (lambda k: k.describe_topic("orders"), r"mean:\n  partition\("),
-        (lambda k: k.consume("orders"), r"mean:\n  records\("),
-        (lambda k: k.audit().duplicates, r"mean:\n  duplicated"),
         (lambda k: k.status().nodes, "but .*brokers"),
-        (lambda k: k.create_topic("orders", min_isr=2), "min_isr.*\n.*configs="),
+        (lambda k: k.create_topic("orders", min_isr=2), "min_isr"),
+        (lambda k: Cluster(config={"min.insync.replicas": 2}), "'config'"),
         (lambda k: k.produce("orders", {"id": 1}), "json.dumps"),
         (lambda k: k.produce("orders", 0, "a"), "partition=0"),
         (lambda k: Cluster(3), "brokers=3"),
     ],
 )
-def test_a_wrong_guess_leads_to_the_right_call(kafka, guess, says):
+def test_a_wrong_argument_is_named(kafka, call, says):
     with pytest.raises((AttributeError, TypeError), match=says):
-        guess(kafka)
+        call(kafka)
 
 
 def test_the_loss_of_an_expected_failure_stays_with_it(pytester):

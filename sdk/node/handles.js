@@ -1,10 +1,9 @@
 // Nodes, accidents and faults of a cluster. index.d.ts says what their methods do.
 /** @import * as api from './index' */
 const { flags } = require('./command.js')
-const { warnOfUnknown } = require('./guesses.js')
 
 /** @type {(cluster: api.Cluster, name: string | number) => api.Node} */
-const node = (cluster, name) => warnOfUnknown({
+const node = (cluster, name) => ({
   // Generated node methods: go test ./cmd/minikafka/packages -update
   async crash() { await cluster.run('crash', name) },
   async disconnect() { await cluster.run('disconnect', name) },
@@ -19,21 +18,21 @@ const node = (cluster, name) => warnOfUnknown({
   async start() { await cluster.run('restart', name) },
   async disk(faults) { await cluster.run('disk', name, ...flags(faults, '')) },
   toString: () => String(name),
-}, 'Node')
+})
 
 /** @type {(cluster: api.Cluster, id: number) => api.Accident} */
-const accident = (cluster, id) => warnOfUnknown({
+const accident = (cluster, id) => ({
   async wait(options) { await cluster.run('accident', 'wait', id, ...flags(options)) },
   async end() { await cluster.run('accident', 'end', id) },
   async happened() { return !['armed', 'disarmed'].includes(byId(await cluster.run('accident', 'list'), id).state) },
-}, 'Accident')
+})
 
 /** @type {(cluster: api.Cluster, id: number) => api.Fault} */
-const fault = (cluster, id) => warnOfUnknown({
+const fault = (cluster, id) => ({
   async wait(hits = 1) { await cluster.run('fault', 'wait', id, hits) },
   async hits() { return byId(await cluster.run('fault', 'list', id), id)?.hits ?? 0 },
   async remove() { await cluster.run('fault', 'remove', id) },
-}, 'Fault')
+})
 
 /** @type {(all: any[], id: number) => any} */
 const byId = (all, id) => all.find((one) => one.id === id)

@@ -49,8 +49,6 @@ func parts() []part {
 		between(javaDir+"Node.java", "node methods", "\n"+forEach(control.OnNode, javaMethod)),
 		between(javaDir+"Minikafka.java", "cluster methods", "\n"+forEach(control.OnCluster, javaMethod)),
 		between("../../../internal/command/console/page/golang.js", "calls", consoleCalls()),
-		between(sdk+"python/minikafka/_guesses.py", "usual words", usualWords(`    "%s": ["%s"],`, `", "`)),
-		between(sdk+"node/guesses.js", "usual words", usualWords(`  %s: ['%s'],`, `', '`)),
 	}
 }
 

@@ -2,7 +2,6 @@ package main
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
@@ -213,13 +212,4 @@ func consoleCall(e control.Entry) string {
 	// The step has the nodes of all its arguments in one list.
 	passed = slices.Compact(passed)
 	return fmt.Sprintf("s => onCluster(%s)", list("'"+e.Go+"'", passed))
-}
-
-// usualWords returns the entries of a table with the words of control.UsualWords.
-func usualWords(entry, separator string) string {
-	var table strings.Builder
-	for _, word := range slices.Sorted(maps.Keys(control.UsualWords)) {
-		fmt.Fprintf(&table, entry+"\n", word, strings.Join(control.UsualWords[word], separator))
-	}
-	return table.String()
 }

@@ -1,7 +1,7 @@
 package control
 
 // UsualWords are words that people know from other tools, with the words that minikafka uses instead, the likeliest
-// first. The command and the packages for Python and Node use them to suggest a command or a method.
+// first. The command uses them to suggest a subcommand.
 var UsualWords = map[string][]string{
 	"start":     {"serve", "restart"},
 	"up":        {"serve", "restart"},

@@ -3,8 +3,7 @@
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Literal
 
-from ._command import duration, flags
-from ._guesses import guiding, warn
+from ._command import duration, flags, warn
 
 if TYPE_CHECKING:
     from ._cluster import Cluster
@@ -18,7 +17,6 @@ AccidentKind = Literal[
 Effect = Literal["error-before-work", "error-after-work", "close-before-work", "lose-answer", "cut-answer", "observe"]
 
 
-@guiding()
 @dataclass(frozen=True)
 class Node:
     """A broker or a controller. Its methods return when the work is done."""
@@ -128,7 +126,6 @@ class Node:
         self.cluster.run("disk", self.name, *slow, *faulty)
 
 
-@guiding()
 @dataclass(frozen=True)
 class Accident:
     """An accident that was armed."""
@@ -149,7 +146,6 @@ class Accident:
         return any(a["id"] == self.id and a["state"] not in ("armed", "disarmed") for a in self.cluster.run("accident", "list"))
 
 
-@guiding()
 @dataclass(frozen=True)
 class Fault:
     """A fault of requests."""

@@ -87,8 +87,7 @@ class Fixtures:
 
     def _named(self, name: str) -> Sequence[Any]:
         # The test may also ask for a fixture with getfixturevalue.
-        node: Any = self._item if pytest.version_tuple[:2] >= (8, 1) else self._item.nodeid
-        return self._definitions.get(name) or self._item.session._fixturemanager.getfixturedefs(name, node) or ()
+        return self._definitions.get(name) or self._item.session._fixturemanager.getfixturedefs(name, self._item) or ()
 
     def _with_dependents(self, name: str) -> list[str]:
         names = [name]

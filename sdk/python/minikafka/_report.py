@@ -3,7 +3,6 @@
 from dataclasses import dataclass, field
 from typing import Literal, TypedDict, get_args
 
-from ._guesses import guiding
 
 __tracebackhide__ = True
 
@@ -61,7 +60,6 @@ class Finding(_Details):
     time: str
 
 
-@guiding()
 @dataclass(frozen=True, repr=False)
 class Report:
     """What has happened to the records. As a string, it is a story with the causes."""

@@ -10,7 +10,6 @@ import org.springframework.kafka.core.ConsumerFactory;
 import org.springframework.kafka.test.EmbeddedKafkaBroker;
 import org.springframework.kafka.test.utils.KafkaTestUtils;
 
-/** This test also runs on Boot 3.0, where EmbeddedKafkaBroker is a class. */
 @SpringBootTest
 @EmbeddedMinikafka(topics = "orders")
 class InjectedBrokerTest {
