@@ -10,6 +10,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/minikafka/minikafka/internal/protocol/wire"
 )
 
 // upstream is a connection to a broker. It has one request at a time.
@@ -106,6 +108,9 @@ func (u *upstream) write(frame []byte) error {
 // ask sends a request, and returns its answer, or nil if it has none.
 func (u *upstream) ask(q kmsg.Request, clientID string, correlationID int32) (resp kmsg.Response, err error) {
 	frame := kmsg.NewRequestFormatter(kmsg.FormatterClientID(clientID)).AppendRequest(nil, q, correlationID)
+	if frame == nil {
+		return nil, fmt.Errorf("%w: a field of the request %s", wire.ErrTooLarge, kmsg.NameForKey(q.Key()))
+	}
 	done := make(chan struct{})
 	u.send(frame[4:], hasAnswer(q), func(answer []byte, failed error) {
 		defer close(done)

@@ -22,7 +22,10 @@ func AppendResponse(dst []byte, correlationID int32, resp kmsg.Response) ([]byte
 	if resp.IsFlexible() && resp.Key() != int16(kmsg.ApiVersions) { // clients read that one before they know the broker's versions
 		dst = append(dst, 0)
 	}
-	whole := appendBody(dst, resp)
+	whole := resp.AppendTo(dst) // It returns nil if a field is too long.
+	if whole == nil && cutMessages(reflect.Indirect(reflect.ValueOf(resp))) {
+		whole = resp.AppendTo(dst)
+	}
 	if whole == nil {
 		return dst[:start], fmt.Errorf("%w: a field of the response to %s", ErrTooLarge, kmsg.NameForKey(resp.Key()))
 	}
@@ -33,18 +36,6 @@ func AppendResponse(dst []byte, correlationID int32, resp kmsg.Response) ([]byte
 	}
 	binary.BigEndian.PutUint32(dst[start:], uint32(size))
 	return dst, nil
-}
-
-// appendBody looks for long error messages only if the encoding suggests one. For a string that is too long, kmsg 1.15.2
-// returns nil, and kmsg 1.15.0 writes it with a length that clients refuse.
-func appendBody(dst []byte, resp kmsg.Response) []byte {
-	whole := resp.AppendTo(dst)
-	isShort := whole != nil && len(whole)-len(dst) <= math.MaxInt16
-	hasNoMessages := resp.Key() == kmsg.Fetch.Int16() || resp.Key() == kmsg.Metadata.Int16() // These two are often large.
-	if isShort || hasNoMessages || !cutMessages(reflect.Indirect(reflect.ValueOf(resp))) {
-		return whole
-	}
-	return resp.AppendTo(dst)
 }
 
 // cutMessages cuts the long error messages at all levels of a response, and reports whether there were any.

@@ -28,7 +28,8 @@ func TestTableIsCurrent(t *testing.T) {
 func TestUnknownCodeIsAnError(t *testing.T) {
 	t.Parallel()
 	for code, want := range map[string]string{
-		"b.Span(1)":                          "statement",
+		"defer b.Span(1)":                    "statement",
+		"b.Span(1)":                          "read",
 		"v := b.Varint()":                    "read",
 		"if version > 1 {}":                  "condition",
 		"if v := b.Bool(); v {}":             "if",

@@ -8,6 +8,7 @@ import (
 	"go/token"
 	"regexp"
 	"strconv"
+	"strings"
 )
 
 // An op is one field of a body, or a run of fields of fixed size. It becomes the op of package
@@ -26,7 +27,6 @@ type unroller struct {
 	version  int
 	flexible bool
 	sizes    map[string]int
-	lastSize int   // of the field that was read last, if that is fixed
 	err      error // about the first code that it does not know
 }
 
@@ -52,6 +52,8 @@ func (u *unroller) block(ops []op, stmts ...ast.Stmt) []op {
 			ops = u.block(ops, s.List...)
 		case *ast.AssignStmt:
 			ops = u.assign(ops, s)
+		case *ast.ExprStmt:
+			ops = u.read(ops, s, s.X)
 		case *ast.IfStmt:
 			ops = u.ifStmt(ops, s)
 		case *ast.ForStmt:
@@ -84,10 +86,10 @@ func (u *unroller) array(a *op, s ast.Stmt) {
 		} else if text(s.Cond) == "l > 0" {
 			a.mem = u.allocated(s.Body.List[0])
 		} else {
-			u.expect(text(s.Cond) == "!b.Ok()", "condition in an array", s)
+			u.expect(strings.HasPrefix(text(s.Cond), "!b.Ok()"), "condition in an array", s)
 		}
-	case *ast.ForStmt:
-		u.expect(a.mem > 0 && text(s.Cond) == "i < l", "loop", s.Cond)
+	case *ast.RangeStmt:
+		u.expect(a.mem > 0 && text(s.X) == "a", "loop", s.X)
 		element := u.fields(s.Body.List)
 		a.do, a.n = "arr", minSize(element)
 		if fixed := len(element) == 1 && element[0].do == "skip"; !fixed {
@@ -127,30 +129,68 @@ func (u *unroller) allocated(s ast.Stmt) (size int) {
 	return size
 }
 
-// assign reads an assignment that reads a field, or sets isFlexible.
+// assign reads an assignment that reads a field, names the one before, or sets isFlexible.
 func (u *unroller) assign(ops []op, s *ast.AssignStmt) []op {
-	switch read, known := primitives[text(s.Rhs[0])]; {
-	case read.do == "skip" && len(ops) > 0 && ops[len(ops)-1].do == "skip":
-		ops[len(ops)-1].n += read.n
-		u.lastSize = read.n
-	case known:
-		ops = append(ops, read)
-		u.lastSize = read.n
-	case fieldOf(s) != "" && len(ops) > 0:
-		u.name(&ops[len(ops)-1], fieldOf(s))
+	switch {
 	case text(s.Lhs[0]) == "isFlexible":
 		u.flexible = u.cond(s.Rhs[0])
-	case text(s) == "v = &vv": // a string that is never null, behind a pointer
-		ops[len(ops)-1].mem = stringBytes
-	default:
-		u.expect(!reads(s) || text(s) == "b := kbin.Reader{Src: src}", "read", s)
+	case text(s.Rhs[0]) == "v" && fieldOf(s) != "":
+		last := &ops[len(ops)-1]
+		last.names = append(last.names, fieldOf(s))
+	case text(s) != "b := kbin.Reader{Src: src}":
+		return u.read(ops, s, s.Rhs[0])
 	}
 	return ops
 }
 
-var ownField = regexp.MustCompile(`^s\.(\w+) = (v|new\(\w+\))$`)
+// read appends the field that the statement s reads with the expression e, if s uses the reader.
+func (u *unroller) read(ops []op, s ast.Stmt, e ast.Expr) []op {
+	if !reads(s) {
+		return ops
+	}
+	field, known := u.primitive(e)
+	if !u.expect(known, "read", s) {
+		return ops
+	}
+	switch name := fieldOf(s); {
+	case name == "" || field.do == "tags":
+	case field.do == "skip":
+		field.names = []string{fmt.Sprint(name, ":", field.n)}
+	default:
+		field.names = []string{name}
+	}
+	if last := len(ops) - 1; last >= 0 && ops[last].do == "skip" && field.do == "skip" {
+		ops[last].n += field.n
+		ops[last].names = append(ops[last].names, field.names...)
+		return ops
+	}
+	return append(ops, field)
+}
 
-// fieldOf returns X for s.X = v and for s.X = new(T), and otherwise "".
+// primitive returns the op of a call of one of kmsg's functions that read.
+func (u *unroller) primitive(e ast.Expr) (field op, known bool) {
+	call, ok := e.(*ast.CallExpr)
+	if !ok {
+		return field, false
+	}
+	field, known = primitives[text(call.Fun)]
+	if !known && len(call.Args) == 1 { // a conversion, as in ACLOperation(readInt8(&b))
+		return u.primitive(call.Args[0])
+	}
+	for _, arg := range call.Args {
+		switch text(arg) {
+		case "isFlexible":
+			field.compact = u.flexible
+		case "v": // a string that is never null, behind a pointer
+			field.mem = stringBytes
+		}
+	}
+	return field, known
+}
+
+var ownField = regexp.MustCompile(`(?:^|&)s\.(\w+)`)
+
+// fieldOf returns X for a statement that assigns to s.X or passes &s.X, and otherwise "".
 func fieldOf(s ast.Stmt) string {
 	if m := ownField.FindStringSubmatch(text(s)); m != nil {
 		return m[1]
@@ -158,37 +198,25 @@ func fieldOf(s ast.Stmt) string {
 	return ""
 }
 
-// name names the field that was read last.
-func (u *unroller) name(last *op, field string) {
-	if last.do == "skip" {
-		field = fmt.Sprint(field, ":", u.lastSize)
-	}
-	last.names = append(last.names, field)
-}
-
 // stringBytes is the memory of a string that kmsg keeps behind a pointer, without its text.
 const stringBytes = 16
 
 var primitives = map[string]op{
-	"b.Bool()":                  {do: "skip", n: 1},
-	"b.Int8()":                  {do: "skip", n: 1},
-	"b.Int16()":                 {do: "skip", n: 2},
-	"b.Uint16()":                {do: "skip", n: 2},
-	"b.Int32()":                 {do: "skip", n: 4},
-	"b.Int64()":                 {do: "skip", n: 8},
-	"b.Float64()":               {do: "skip", n: 8},
-	"b.Uuid()":                  {do: "skip", n: 16},
-	"b.String()":                {do: "str"},
-	"b.NullableString()":        {do: "str", null: true, mem: stringBytes},
-	"b.CompactString()":         {do: "str", compact: true},
-	"b.CompactNullableString()": {do: "str", compact: true, null: true, mem: stringBytes},
-	"b.Bytes()":                 {do: "byt"},
-	"b.NullableBytes()":         {do: "byt", null: true},
-	"b.CompactBytes()":          {do: "byt", compact: true},
-	"b.CompactNullableBytes()":  {do: "byt", compact: true, null: true},
-	"b.ArrayLen()":              {do: arrayLength},
-	"b.CompactArrayLen()":       {do: arrayLength, compact: true},
-	"internalReadTags(&b)":      {do: "tags"},
+	"readBool":           {do: "skip", n: 1},
+	"readInt8":           {do: "skip", n: 1},
+	"readInt16":          {do: "skip", n: 2},
+	"readUint16":         {do: "skip", n: 2},
+	"readInt32":          {do: "skip", n: 4},
+	"readInt64":          {do: "skip", n: 8},
+	"b.Float64":          {do: "skip", n: 8},
+	"readUuid":           {do: "skip", n: 16},
+	"readString":         {do: "str"},
+	"readNullableString": {do: "str", null: true, mem: stringBytes},
+	"readBytes":          {do: "byt"},
+	"readNullableBytes":  {do: "byt", null: true},
+	"readArrayLen":       {do: arrayLength},
+	"b.ArrayLen":         {do: arrayLength},
+	"internalReadTags":   {do: "tags"},
 }
 
 func (u *unroller) ifStmt(ops []op, s *ast.IfStmt) []op {
@@ -207,7 +235,7 @@ func (u *unroller) ifStmt(ops []op, s *ast.IfStmt) []op {
 
 // cond evaluates a condition for this version.
 func (u *unroller) cond(e ast.Expr) bool {
-	values := map[string]bool{"isFlexible": u.flexible, "unsafe": false, "false": false}
+	values := map[string]bool{"isFlexible": u.flexible}
 	key := text(e)
 	if b, ok := e.(*ast.BinaryExpr); ok {
 		if b.Op == token.LAND {
