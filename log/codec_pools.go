@@ -7,7 +7,6 @@ import (
 
 	"github.com/klauspost/compress/gzip"
 	"github.com/klauspost/compress/zstd"
-	"github.com/pierrec/lz4/v4"
 )
 
 // This file has the readers that use their memory again. Without them, a batch of 500 bytes would allocate its codec's
@@ -23,8 +22,7 @@ var (
 	payloads    = sync.Pool{New: func() any { return new(decompressed) }}
 )
 
-// smallZstd serves the whole process. It has a channel, so it must be made outside any synctest bubble. It starts no
-// goroutine, and decodes as many payloads at a time as there are processors. Its options are valid.
+// smallZstd serves the whole process, and starts no goroutine. Its options are valid.
 var smallZstd, _ = zstd.NewReader(nil,
 	zstd.WithDecoderConcurrency(0), zstd.WithDecoderLowmem(true), zstd.WithDecoderMaxMemory(pooledBytes))
 
@@ -79,13 +77,5 @@ func newGzipReader(data []byte) (io.ReadCloser, error) {
 func (r *gzipReader) Close() error {
 	r.source.Reset(nil)
 	gzipReaders.Put(r)
-	return nil
-}
-
-type lz4Reader struct{ *lz4.Reader }
-
-// Close returns the buffers to the library's pool. They have the frame's block size, which is 4 MiB with Go's clients.
-func (r lz4Reader) Close() error {
-	r.Reset(nil)
 	return nil
 }

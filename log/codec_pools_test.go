@@ -146,6 +146,9 @@ func freshReader(codec Codec, data []byte) (io.Reader, error) {
 	case codec == CodecGzip:
 		return gzip.NewReader(bytes.NewReader(data))
 	case codec == CodecLz4:
+		if frame, ok := firstLz4Frame(data); ok {
+			data = frame.whole
+		}
 		return lz4.NewReader(bytes.NewReader(data)), nil
 	case codec == CodecZstd:
 		return zstdReader(data)

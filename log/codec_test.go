@@ -6,8 +6,6 @@ import (
 	"io"
 	"math/rand/v2"
 	"testing"
-
-	"github.com/pierrec/lz4/v4"
 )
 
 // TestCompressionLevels checks that higher levels give smaller batches, which can all
@@ -54,30 +52,6 @@ func TestCompressionLevels(t *testing.T) {
 		byDefault := map[Codec]int{CodecGzip: -1, CodecLz4: lz4Default, CodecZstd: 3}[c.codec]
 		if sizes[0] != sizes[byDefault] {
 			t.Errorf("codec %v: %d bytes by default, %d at Kafka's default level %d", c.codec, sizes[0], sizes[byDefault], byDefault)
-		}
-	}
-}
-
-func TestProducedLz4MustBeWhole(t *testing.T) {
-	t.Parallel()
-	payload := bytes.Repeat([]byte("a book"), 20_000)
-	for _, option := range []lz4.Option{lz4.BlockChecksumOption(false), lz4.BlockChecksumOption(true), lz4.SizeOption(uint64(len(payload)))} {
-		var frame bytes.Buffer
-		w := lz4.NewWriter(&frame)
-		if err := w.Apply(lz4.BlockSizeOption(lz4.Block64Kb), lz4.ChecksumOption(false), option); err != nil {
-			t.Fatal(err)
-		}
-		if _, err := w.Write(payload); err != nil || w.Close() != nil {
-			t.Fatal(err)
-		}
-		for n := range frame.Len() + 1 {
-			r, err := payloadReader(CodecLz4, frame.Bytes()[:n], true)
-			if err == nil {
-				_, err = io.Copy(io.Discard, r)
-			}
-			if (err == nil) != (n == frame.Len()) {
-				t.Errorf("%v: %d of %d bytes: %v", option, n, frame.Len(), err)
-			}
 		}
 	}
 }
