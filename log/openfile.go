@@ -45,6 +45,7 @@ func openChecked(path string) (b *bolt.DB, file *os.File, err error) {
 	b, file, err = openBolt(path, &bolt.Options{
 		NoGrowSync:      true, // Synced commits turn this off; see boltfile.Commits.
 		NoFreelistSync:  true,
+		NoStatistics:    true,
 		FreelistType:    bolt.FreelistMapType,
 		InitialMmapSize: initialMmapBytes(),
 	})

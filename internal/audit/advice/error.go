@@ -33,8 +33,7 @@ func Add(err error, sentences ...string) error {
 
 // Cause returns an error without the remedy that [Add] has given it.
 func Cause(err error) error {
-	var e *advised
-	if errors.As(err, &e) {
+	if e, ok := errors.AsType[*advised](err); ok {
 		return e.cause
 	}
 	return err

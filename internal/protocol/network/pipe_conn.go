@@ -39,7 +39,7 @@ func (c *pipeConn) wrap(op string, err error) error {
 	if err == nil || err == io.EOF { //nolint:errorlint // stream does not wrap it, nor does net.Conn
 		return err
 	}
-	if errno := syscall.Errno(0); errors.As(err, &errno) {
+	if _, ok := errors.AsType[syscall.Errno](err); ok {
 		err = os.NewSyscallError(op, err) // as net.TCPConn does: clients retry after those
 	}
 	return &net.OpError{Op: op, Net: c.local.Network(), Source: c.local, Addr: c.remote, Err: err}

@@ -67,7 +67,6 @@ type ScramUsers func(mechanism int8, name string, byToken bool) (c election.SCRA
 // scramExchange is an exchange of SCRAM with one client (ScramSaslServer).
 type scramExchange struct {
 	*scram.ServerConversation
-	user    string // as the first message names it
 	nonce   string // of the server's first message
 	byToken bool
 	client  Client // who the credential belongs to
@@ -76,8 +75,8 @@ type scramExchange struct {
 // NewScram begins an exchange.
 func NewScram(mechanism int8, users ScramUsers) Mechanism {
 	s := &scramExchange{}
-	find := func(string) (scram.StoredCredentials, error) {
-		c, client, known := users(mechanism, s.user, s.byToken)
+	find := func(name string) (scram.StoredCredentials, error) {
+		c, client, known := users(mechanism, name, s.byToken)
 		if !known {
 			return scram.StoredCredentials{}, errUnknownUser
 		}
@@ -95,7 +94,6 @@ func NewScram(mechanism int8, users ScramUsers) Mechanism {
 // delegation token (ScramExtensions).
 func (s *scramExchange) Next(token []byte) ([]byte, *Client, error) {
 	s.byToken = strings.Contains(string(token)+",", ",tokenauth=true,")
-	s.user = scramUser(string(token))
 	if got := scramNonce(string(token)); s.nonce != "" && got != s.nonce && strings.HasSuffix(got, s.nonce) {
 		return nil, nil, errRepeatedNonce
 	}
@@ -117,14 +115,4 @@ func scramNonce(message string) string {
 	_, rest, _ := strings.Cut(","+message, ",r=")
 	nonce, _, _ := strings.Cut(rest, ",")
 	return nonce
-}
-
-// scramUser returns the user of a client's first message (RFC 5802, section 5.1). Package scram
-// decodes the name only from version 1.3.0 on.
-func scramUser(first string) string {
-	fields := strings.SplitN(first, ",", 4)
-	if len(fields) < 4 {
-		return ""
-	}
-	return strings.NewReplacer("=2C", ",", "=3D", "=").Replace(strings.TrimPrefix(fields[2], "n="))
 }

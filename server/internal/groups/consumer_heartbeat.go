@@ -3,6 +3,7 @@ package groups
 import (
 	"cmp"
 	"encoding/base64"
+	"uuid"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -212,6 +213,6 @@ func ownedBy(q *kmsg.ConsumerGroupHeartbeatRequest) assignor.Assignment {
 
 // newConsumerMemberID makes an id that looks like Kafka's Uuid.
 func newConsumerMemberID() string {
-	id := randomUUID()
+	id := uuid.NewV4()
 	return base64.RawURLEncoding.EncodeToString(id[:])
 }

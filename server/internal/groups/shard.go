@@ -1,9 +1,9 @@
 package groups
 
 import (
-	"crypto/rand"
 	"fmt"
 	"time"
+	"uuid"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
@@ -221,14 +221,5 @@ const longestPrefix = 1<<15 - 1 - len(uuidSuffix)
 
 // newMemberID makes a member id from a client id or an instance id.
 func newMemberID(prefix string) string {
-	id := randomUUID()
-	return fmt.Sprintf("%s-%x-%x-%x-%x-%x", prefix[:min(len(prefix), longestPrefix)], id[:4], id[4:6], id[6:8], id[8:10], id[10:])
-}
-
-// randomUUID returns a random UUID (version 4).
-func randomUUID() (id [16]byte) {
-	_, _ = rand.Read(id[:]) // It never fails.
-	id[6] = id[6]&0x0f | 0x40
-	id[8] = id[8]&0x3f | 0x80
-	return id
+	return prefix[:min(len(prefix), longestPrefix)] + "-" + uuid.NewV4().String()
 }

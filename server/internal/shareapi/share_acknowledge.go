@@ -85,9 +85,8 @@ func errorMessage(err error) *string {
 		return message
 	}
 	text := err.Error()
-	var stored *sharecoordinator.Error
-	var code *kerr.Error
-	if !errors.As(err, &stored) && errors.As(kerr.ErrorForCode(broker.ErrorCode(err)), &code) {
+	_, isStored := errors.AsType[*sharecoordinator.Error](err)
+	if code := kerr.TypedErrorForCode(broker.ErrorCode(err)); code != nil && !isStored {
 		text = code.Description
 	}
 	return &text
