@@ -30,7 +30,8 @@ type Finding struct {
 	// Cause is a sentence: what did it.
 	Cause string `json:"cause"`
 	// Seen has what brokers have seen of the client, if none has received the records: a crash, a closed connection,
-	// a partition without a leader, or another advertised address. It need not be the cause.
+	// a partition without a leader, or another advertised address. It need not be the cause. It also names a backlog that
+	// a fault has overtaken.
 	Seen []string `json:"seen,omitempty"`
 	// ClientRefused is set if the cause is that brokers refused a client before it could send, as for a wrong password.
 	ClientRefused bool `json:"client_refused,omitempty"`

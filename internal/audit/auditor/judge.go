@@ -87,6 +87,7 @@ type snapshot struct {
 	calls    map[string]sentCalls // by topic
 	nodes    map[int32]outage
 	disk     diskFailure
+	backlog  audit.Event
 	closed   map[string]time.Time
 	clients  clientEvidence
 	// skipsClean is set if topics lacks the clean ones.
@@ -105,7 +106,7 @@ func (l *Ledger) snapshot(logs Logs, expected []Expectation, skipClean bool) *sn
 	return &snapshot{
 		ledger: l, logs: logs, draft: d, topics: l.collect(topics, logs, d), expected: slices.Clone(l.expected),
 		calls: snapshotCalls(slices.Concat(l.expected, expected)),
-		nodes: maps.Clone(l.nodes), disk: l.disk, closed: maps.Clone(l.closedTopics),
+		nodes: maps.Clone(l.nodes), disk: l.disk, backlog: l.backlog, closed: maps.Clone(l.closedTopics),
 		clients: l.clientEvidence(), skipsClean: skipClean, version: version,
 	}
 }
@@ -152,6 +153,7 @@ func (s *snapshot) report(expected []Expectation) *audit.Report {
 		compare(x, topicsOf(x))
 	}
 	s.compareSent(named, topicsOf)
+	d.nameBacklog(s.backlog)
 	return d.finish()
 }
 

@@ -50,6 +50,7 @@ type Ledger struct {
 	closedIDs    map[log.TopicID]string // the names of those topics, of which a paused broker may still report
 	nodes        map[int32]outage       // the latest of each broker
 	outages      []outage               // of all brokers, the latest last
+	backlog      audit.Event            // the latest of [Ledger.NoteBacklog]
 	// inherited are the log ends with which partitions began, also those of internal topics. They are above 0 if
 	// an earlier cluster has written to the data directory, or if a proxy has found records.
 	inherited map[log.PartitionID]int64

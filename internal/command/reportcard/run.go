@@ -104,6 +104,7 @@ func newRun(ctx context.Context, o Options, w row) (*run, error) {
 	if r.Cluster, err = o.Start(options); err != nil {
 		return nil, errors.Join(err, remove())
 	}
+	r.Cluster = engine.Abrupt(r.Cluster)
 	r.ctx, r.cancel = context.WithCancel(ctx)
 	r.removeFiles = remove
 	files = filepath.Join(files, "clients")

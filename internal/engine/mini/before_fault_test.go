@@ -38,8 +38,9 @@ func TestFaultByHandFollowsReplication(t *testing.T) {
 	for name, fault := range map[string]faultOfLeader{
 		"Crash": onNode(cluster.Node.Crash), "PowerOff": onNode(cluster.Node.PowerOff),
 		"Shutdown": onNode(cluster.Node.Shutdown), "Pause": onNode(cluster.Node.Pause),
-		"Split": func(c minikafka.UncheckedCluster, leader cluster.Node) error { return c.Split(leader) },
-		"Cut":   func(c minikafka.UncheckedCluster, leader cluster.Node) error { return c.Cut(leader, c.Brokers()[1]) },
+		"CloseClientConnections": onNode(cluster.Node.CloseClientConnections),
+		"Split":                  func(c minikafka.UncheckedCluster, leader cluster.Node) error { return c.Split(leader) },
+		"Cut":                    func(c minikafka.UncheckedCluster, leader cluster.Node) error { return c.Cut(leader, c.Brokers()[1]) },
 		"Disk": func(c minikafka.UncheckedCluster, _ cluster.Node) error {
 			return c.Brokers()[1].Disk(minikafka.Disk{SlowWrites: time.Minute})
 		},

@@ -42,23 +42,23 @@ func (r *chaosRunner) breakLinks(s cluster.ChaosStep) (end func() error) {
 }
 
 func (r *chaosRunner) breakController(s cluster.ChaosStep) (end func() error, err error) {
-	n := r.cluster.nodes.controllers[s.Node] // Controllers are numbered from 0.
+	n := r.cluster.nodes.controllers[s.Node].abrupt // Controllers are numbered from 0.
 	if s.Kind == cluster.MishapPauseController {
-		return n.Resume, n.Abrupt().Pause()
+		return n.Resume, n.Pause()
 	}
 	// Restart would also wait for an active controller, which is the job of recover.
 	start := func() error {
 		return n.inTurnWithDeadline(func(context.Context) error { return n.start() })
 	}
-	return start, n.Abrupt().Crash()
+	return start, n.Crash()
 }
 
 func (r *chaosRunner) breakBroker(s cluster.ChaosStep) (end func() error, err error) {
-	n := r.members[s.Node]
+	n := r.members[s.Node].abrupt
 	nothing := func() error { return nil }
 	switch s.Kind {
 	case cluster.MishapPause:
-		return n.Resume, n.Abrupt().Pause()
+		return n.Resume, n.Pause()
 	case cluster.MishapReset:
 		if life := n.running(); life != nil {
 			life.CloseClientConnections()
@@ -82,11 +82,11 @@ func (r *chaosRunner) breakBroker(s cluster.ChaosStep) (end func() error, err er
 			return n.Restart()
 		}, nil
 	case cluster.MishapCrash:
-		return n.Restart, n.Abrupt().Crash()
+		return n.Restart, n.Crash()
 	case cluster.MishapPowerOff:
-		return n.Restart, n.Abrupt().PowerOff()
+		return n.Restart, n.PowerOff()
 	case cluster.MishapShutdown:
-		err := n.Abrupt().Shutdown()
+		err := n.Shutdown()
 		if n.running() == nil {
 			err = nil // The broker has ended, even if its leaderships could not be moved.
 		}

@@ -66,7 +66,7 @@ func (c *Cluster) waitCoordinator(of, topic, key string) (cluster.Node, error) {
 		n, p = c.coordinators.find(topic, key)
 		return n != nil && n.coordinates(topic, p)
 	})
-	return asNode(n, err)
+	return c.asNode(n, err)
 }
 
 // coordinates reports whether the broker has loaded the state of a partition.

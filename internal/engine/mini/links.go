@@ -101,7 +101,7 @@ func (c *Cluster) ours(nodes ...cluster.Node) error {
 		switch {
 		case n == nil:
 			return fmt.Errorf("%w: the node is nil", cluster.ErrUnknownNode)
-		case !is || own.cluster != c:
+		case !is || own.cluster.clusterParts != c.clusterParts:
 			return fmt.Errorf("%w: %v belongs to another cluster", cluster.ErrUnknownNode, n)
 		}
 	}

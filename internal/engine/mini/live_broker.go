@@ -40,7 +40,7 @@ type brokerServer interface {
 	Producing(before time.Time) bool
 	Receiving() bool
 	Awaited(ctx context.Context, group string) map[string]time.Duration
-	FinishProducing()
+	FinishProducing(ctx context.Context)
 
 	// Requests that need no connection.
 	Answer(ctx context.Context, q kmsg.Request) (kmsg.Response, error)

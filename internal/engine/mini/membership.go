@@ -50,7 +50,7 @@ func (c *Cluster) AddBrokerAt(id int32, listen string) (cluster.Node, error) {
 		c.nodes.members.Store(&brokers)
 		return nil, err
 	}
-	return n, nil
+	return c.inView(n), nil
 }
 
 // after returns the config of an added broker, with the first ports after those of the last one

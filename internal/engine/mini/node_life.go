@@ -35,6 +35,8 @@ func (n *Node) restart() (err error) {
 // checkDown returns an error unless the node is down, and may be started.
 func (n *Node) checkDown() error {
 	c := n.cluster
+	member := c.nodes.broker(n.ID())
+	isMember := member != nil && member.nodeParts == n.nodeParts
 	switch state := n.State(); {
 	case state == cluster.Paused:
 		return fmt.Errorf("%w: %v is paused: Resume it, or end it first with Crash or PowerOff", cluster.ErrRunning, n)
@@ -42,7 +44,7 @@ func (n *Node) checkDown() error {
 		return fmt.Errorf("%w: %v: end it first with Crash, PowerOff or Shutdown", cluster.ErrRunning, n)
 	case c.isClosed():
 		return cluster.ErrClosed
-	case !n.IsController() && c.nodes.broker(n.ID()) != n:
+	case !n.IsController() && !isMember:
 		return fmt.Errorf("%w: %v was removed: add another with AddBroker", cluster.ErrUnknownNode, n)
 	}
 	return nil

@@ -12,7 +12,7 @@ import (
 // Close has one deadline for all nodes. If the brokers use it up, the controllers must still end.
 func TestFreeTurnIsTakenAfterTheDeadline(t *testing.T) {
 	t.Parallel()
-	n := &Node{turn: make(chan struct{}, 1)}
+	n := &Node{nodeParts: &nodeParts{turn: make(chan struct{}, 1)}}
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	nothing := func() error { return nil }

@@ -24,7 +24,7 @@ func (c *Cluster) Partition(topic string, partition int32) (cluster.PartitionSta
 
 // Leader implements [cluster.Cluster].
 func (c *Cluster) Leader(topic string, partition int32) (cluster.Node, error) {
-	return asNode(c.leader(topic, partition))
+	return c.asNode(c.leader(topic, partition))
 }
 
 func (c *Cluster) leader(topic string, partition int32) (*Node, error) {

@@ -29,7 +29,7 @@ func (c *Cluster) WaitLeader(topic string, partition int32) (cluster.Node, error
 
 // WaitLeaderContext implements [cluster.Cluster].
 func (c *Cluster) WaitLeaderContext(ctx context.Context, topic string, partition int32) (cluster.Node, error) {
-	return asNode(c.awaitLeader(ctx, topic, partition))
+	return c.asNode(c.awaitLeader(ctx, topic, partition))
 }
 
 func (c *Cluster) awaitLeader(ctx context.Context, topic string, partition int32) (*Node, error) {

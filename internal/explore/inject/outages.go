@@ -3,7 +3,6 @@ package inject
 import (
 	"errors"
 
-	"github.com/minikafka/minikafka/internal/engine"
 	"github.com/minikafka/minikafka/internal/explore/judge"
 )
 
@@ -11,7 +10,7 @@ import (
 func (s *Steps) CrashBrokers() (err error) {
 	s.gate.holdAll(false)
 	for _, broker := range s.env.Cluster.Brokers() {
-		err = errors.Join(err, engine.Abrupt(broker).Crash())
+		err = errors.Join(err, broker.Crash())
 	}
 	s.fault("all brokers went down")
 	s.Drop()
