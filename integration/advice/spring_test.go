@@ -19,7 +19,7 @@ func TestAdviceWinsInSpringBoot(t *testing.T) {
 		t.Skip("this test needs -client=Java")
 	}
 	program := install.Java(t, filepath.Join("programs", "SpringConfig.java"),
-		"org.springframework.boot:spring-boot-kafka:4.2.0", "org.springframework.boot:spring-boot-autoconfigure:4.2.0")
+		"org.springframework.boot:spring-boot-kafka:4.2.1", "org.springframework.boot:spring-boot-autoconfigure:4.2.1")
 	c := minikafka.Start(t)
 	for _, prefix := range []string{"spring.kafka.producer.", "spring.kafka.producer.properties.", "spring.kafka.properties."} {
 		properties := map[string]string{"spring.kafka.bootstrap-servers": c.Bootstrap(), prefix + "acks": "1", prefix + "retries": "3"}

@@ -168,7 +168,7 @@ func TestConnect(t *testing.T) {
 func TestSpring(t *testing.T) {
 	t.Parallel()
 	const partitions = 2
-	a := startApplication(t, "Listener.java", []string{"org.springframework.kafka:spring-kafka:4.2.0"},
+	a := startApplication(t, "Listener.java", []string{"org.springframework.kafka:spring-kafka:4.2.1"},
 		[]minikafka.Option{minikafka.Topic("orders", partitions), minikafka.Topic("handled", 1), minikafka.Topic("orders-dlt", partitions)},
 		"listen", "orders", "handled")
 	want := map[string][]string{}

@@ -39,7 +39,7 @@ func TestJava(t *testing.T) {
 // java is org.apache.kafka:kafka-clients, and one of the programs.
 func java(t *testing.T, version, program string) client {
 	t.Helper()
-	const oauth = "com.fasterxml.jackson.core:jackson-databind:2.21.7" // The client reads OAuth tokens with it.
+	const oauth = "com.fasterxml.jackson.core:jackson-databind:2.23.1" // The client reads OAuth tokens with it.
 	return client{
 		command:  install.Java(t, filepath.Join("programs", program+".java"), "org.apache.kafka:kafka-clients:"+version, oauth),
 		consumes: true,

@@ -10,7 +10,7 @@ import (
 
 const (
 	oldestJava = 25
-	slf4j      = "1.7.36"
+	slf4j      = "2.0.20"
 	copyJars   = "org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy-dependencies"
 )
 
@@ -45,7 +45,7 @@ func Java(t TB, source string, artifacts ...string) []string {
 // project is a Maven project whose dependencies are the artifacts and a logger to standard error.
 func project(artifacts []string) string {
 	dependencies := ""
-	for _, a := range append(slices.Clone(artifacts), "org.slf4j:slf4j-simple:"+slf4j) {
+	for _, a := range append(slices.Clone(artifacts), "org.slf4j:slf4j-api:"+slf4j, "org.slf4j:slf4j-simple:"+slf4j) {
 		part := strings.Split(a, ":")
 		dependencies += fmt.Sprintf("<dependency><groupId>%s</groupId><artifactId>%s</artifactId><version>%s</version></dependency>",
 			part[0], part[1], part[2])

@@ -24,7 +24,7 @@ const CacheEnv = "MINIKAFKA_REFERENCE_CACHE"
 const (
 	oldestJava   = 17
 	log4jVersion = "2.24.3"
-	fetchPlugin  = "org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies"
+	fetchPlugin  = "org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy-dependencies"
 )
 
 // ErrUnavailable is wrapped by what Available answers.

@@ -82,7 +82,7 @@
           <compilerArgs><arg>-Xlint:all,-classfile</arg></compilerArgs>
         </configuration>
       </plugin>
-      <plugin><artifactId>maven-surefire-plugin</artifactId><version>3.6.1</version></plugin>
+      <plugin><artifactId>maven-surefire-plugin</artifactId><version>3.7.0</version></plugin>
       <plugin><artifactId>maven-jar-plugin</artifactId><version>3.5.1</version></plugin>
     </plugins>
   </build>
@@ -95,7 +95,7 @@
         <plugins>
           <plugin>
             <artifactId>maven-source-plugin</artifactId>
-            <version>3.4.0</version>
+            <version>3.5.0</version>
             <configuration><excludeResources>true</excludeResources></configuration>
             <executions><execution><goals><goal>jar-no-fork</goal></goals></execution></executions>
           </plugin>

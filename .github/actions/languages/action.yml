@@ -4,12 +4,12 @@ description: Installs Go, and the languages of the clients that are tested. The 
 runs:
   using: composite
   steps:
-    - uses: actions/setup-go@v6
+    - uses: actions/setup-go@v7
       with:
         go-version: 1.27.x
         check-latest: true
         cache-dependency-path: "**/go.sum"
-    - uses: actions/setup-java@v5
+    - uses: actions/setup-java@v6
       with:
         distribution: temurin
         java-version: "25"
@@ -19,13 +19,13 @@ runs:
         cd "$RUNNER_TEMP"
         mvn --quiet --batch-mode dependency:unpack -Dartifact=org.apache.maven:apache-maven:3.10.3:tar.gz:bin -DoutputDirectory=.
         echo "$PWD"/apache-maven-*/bin >>"$GITHUB_PATH"
-    - uses: actions/setup-python@v6
+    - uses: actions/setup-python@v7
       with:
         python-version: | # The last one is the default.
           3.11
           3.15
           3.14
-    - uses: actions/setup-node@v5
+    - uses: actions/setup-node@v7
       with:
         node-version: "26"
         package-manager-cache: false
