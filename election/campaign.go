@@ -179,7 +179,7 @@ func (c *Controller) campaign() {
 	c.trans.inject(&raft.TimeoutNowRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax}})
 }
 
-// term returns raft's current term. The oldest raft that go.mod allows has no method CurrentTerm.
+// term returns raft's current term. raft 1.7.1 has no method CurrentTerm.
 func (c *Controller) term() uint64 {
 	term, _ := strconv.ParseUint(c.raft.Stats()["term"], 10, 64)
 	return term
