@@ -46,8 +46,16 @@ test('vitest checks the calls of sent after the hooks of a file', async () => {
   const vitest = [join(dirname(require.resolve('vitest/package.json')), 'vitest.mjs'), 'run', '--config=unclosed.config.mjs']
   const output = await failureOf(...vitest)
   assert.match(output, /Lost: "order-003"/)
-  assert.doesNotMatch(output, /Lost: .*order-00[12]/)
+  assert.doesNotMatch(output, /Lost: .*order-00[12]|^simple$/m)
   await promisify(execFile)(process.execPath, [...vitest, '--testNamePattern=flush', '--sequence.hooks=list'], { timeout: 300_000 })
+})
+
+test('jest checks the calls of sent after the hooks of a file', async () => {
+  const jest = [require.resolve('jest/bin/jest'), '--testTimeout=300000', '--testRegex=node_shop/unclosed.js']
+  const output = await failureOf(...jest)
+  assert.match(output, /Lost: "order-002"/)
+  assert.doesNotMatch(output, /Lost: .*order-001/)
+  await promisify(execFile)(process.execPath, [...jest, '--testNamePattern=flush'], { timeout: 300_000 })
 })
 
 test('a test needs no source', () => {

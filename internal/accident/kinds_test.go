@@ -75,6 +75,7 @@ func TestKinds(t *testing.T) {
 		accident.AllBrokersDown:         {[]kgo.Opt{plain, once}, true, audit.Abandoned, 0},
 	}
 	c := start(t)
+	c.Accept("lost")
 	for _, definition := range accident.Definitions {
 		if slices.Contains([]accident.Kind{accident.WriteRefused, accident.PowerCut, accident.SilentConnection, accident.UnnoticedCrash}, definition.Kind) {
 			continue // these have tests of their own
@@ -146,6 +147,7 @@ func TestWriteRefused(t *testing.T) {
 func TestPowerCut(t *testing.T) {
 	t.Parallel()
 	c := start(t, minikafka.Topic("lone", 1, minikafka.Replicas(0, 1), minikafka.TopicConfig("min.insync.replicas", "1")))
+	c.Accept("lost")
 	for topic, want := range map[string][]string{"orders": {"a"}, "lone": nil} {
 		c.WaitHealthy()
 		a := c.Accident(minikafka.PowerCut, topic, 0)

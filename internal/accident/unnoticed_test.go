@@ -74,6 +74,7 @@ func TestUnnoticedCrashShowsEachMistake(t *testing.T) {
 	} {
 		t.Run(string(finding), func(t *testing.T) {
 			virtual(t, func(t *testing.T, c *minikafka.Cluster) {
+				c.Accept("lost")
 				a := c.Accident(minikafka.UnnoticedCrash, "later", minikafka.AnyPartition)
 				c.CreateTopic("later", 2)
 				producer := client(t, c, append(options, kgo.Dialer(c.DialContext))...)

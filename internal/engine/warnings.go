@@ -2,6 +2,7 @@ package engine
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -19,6 +20,17 @@ const NothingAudited = "the audit has seen no records, so it cannot find a loss.
 
 const gaveUp = "minikafka: a producer has given up on records, or has yet to retry them. They were never acknowledged, " +
 	"so they do not count as lost.\nTo fail the test in this case, pass the records that must arrive to %s."
+
+const acksOneUntested = "Stopping a leader by hand does not test acks=1. The accident crash-before-replication does."
+
+// NoteStopByHand precedes a fault that stops a broker after its followers have copied its records.
+func (s *Stage) NoteStopByHand(broker int32) {
+	owner := s.Owner()
+	defer owner.lock()()
+	for _, t := range append(slices.Collect(maps.Keys(s.tests.open)), owner) {
+		t.sparedAcksOne = t.sparedAcksOne || s.Ledger.LeadsAcksOne(broker, t.past.ended)
+	}
+}
 
 func (v *Verdict) warn(format string, args ...any) {
 	v.Warnings = append(v.Warnings, "minikafka: "+fmt.Sprintf(format, args...))
@@ -76,9 +88,13 @@ func isEmpty(r *audit.Report) bool { return len(r.Producers)+len(r.Findings) == 
 // warnAtEnd adds the warnings of [Test.Judge], each once. hasDoubts is set if those of RequireNoLoss have the findings.
 func (t *Test) warnAtEnd(v *Verdict, expected []string, hasDoubts bool) {
 	v.Warnings = append(v.Warnings, t.stage.takeWarnings()...)
+	if slices.Contains(v.Report.Limits, acksOneUntested) {
+		v.Note = "minikafka: " + acksOneUntested
+	}
 	unlock := t.lock()
 	cutOff, isInformed := t.cutOff, t.isInformed
 	t.cutOff = nil
+	t.sparedAcksOne = false
 	t.isInformed = true
 	unlock()
 	for _, broker := range cutOff {

@@ -93,7 +93,7 @@ type Options struct {
 	Refusals *slog.Logger
 	// NoAudit turns off what [Cluster.Audit] needs; its reports are empty then.
 	NoAudit bool
-	// RequireNoLoss makes a test fail for any record that is lost or duplicated, even if the test has looked at the audit.
+	// RequireNoLoss makes a test fail for any record that is lost or duplicated.
 	RequireNoLoss bool
 	// CheckInvariants checks the rules of replication while the cluster is running.
 	// [Cluster.Close] returns an ErrInvariant for each that was broken.

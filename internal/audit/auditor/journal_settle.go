@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/minikafka/minikafka/internal/audit/basis"
 	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/server/audit"
 )
@@ -346,7 +347,7 @@ func (l *Ledger) countUnjudged(a *attempt) {
 	}
 	f := audit.Finding{
 		Kind: audit.Lost, Topic: a.partition.topic, Partition: a.partition.id.Partition, First: -1, Last: -1, Count: a.count(),
-		Producer: a.producer, Cause: a.failureText + notTold, Time: a.respondedAt,
+		Producer: a.producer, Cause: a.failureText + notTold, Time: a.respondedAt, Basis: basis.Finding{HadNoTopic: a.wentNowhere()},
 	}
 	setRemedy(&f, a.againstSilence(a.partition.settings))
 	l.settled.addFrom(originOf(&f, a.partition.id, "unjudged", 0), f)

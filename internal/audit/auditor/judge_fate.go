@@ -169,6 +169,7 @@ func (t *trace) find(kind audit.Kind, m *message, o occurrence, cause string, fi
 		Producer: o.producer, Cause: cause, Time: o.respondedAt,
 		Basis: basis.Finding{Response: basis.Response{ErrorCode: o.errorCode, Injected: o.injected}, Replicas: o.partition.settings.Brokers},
 	}
+	f.Basis.HadNoTopic = o.wentNowhere()
 	f.Basis.LastErrorCode = m.lastAnswered().errorCode
 	if o.setback != nil && o.setback.Kind == advice.Failed {
 		f.Basis.Response.ErrorCode = o.setback.ErrorCode

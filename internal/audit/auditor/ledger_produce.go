@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"fmt"
 	"hash/crc32"
+	"slices"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -216,6 +218,25 @@ func (l *Ledger) recordSuccess(a *attempt) {
 	p.acknowledge(l, offsetRange{epoch: a.epoch, first: a.first, last: a.last(), count: a.count(), producer: a.producer, txn: a.txn, since: since})
 }
 
+// LeadsAcksOne reports whether a broker has acknowledged a client's records with acks=1 in a partition that it still leads,
+// and that has been in use since some time.
+func (l *Ledger) LeadsAcksOne(broker int32, since time.Time) bool {
+	if l == nil {
+		return false
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for _, p := range l.partitions {
+		hasAcksOne := func(r offsetRange) bool {
+			return r.epoch == p.leader.Epoch && r.producer.Acks == 1 && !IsInput(r.producer)
+		}
+		if p.leader.Broker == broker && !p.deleted && !p.usedAt.Before(since) && slices.ContainsFunc(p.acked, hasAcksOne) {
+			return true
+		}
+	}
+	return false
+}
+
 // recordFailure records why a producer saw no success, or would have seen none if it had asked.
 func (l *Ledger) recordFailure(a *attempt) {
 	p := a.partition
@@ -236,7 +257,7 @@ func (l *Ledger) recordFailure(a *attempt) {
 	switch {
 	case a.tooOld:
 		a.failureText = "the client is too old: Kafka 4 has dropped its version of the Produce request"
-	case a.producer.Acks == 0 && (a.noTopic || a.staleTopicID):
+	case a.wentNowhere():
 		a.failureText = "the topic or partition did not exist"
 	case a.errorCode == kerr.NotEnoughReplicas.Code && !a.injected && p.isr.Text != "" && p.isr.Broker == a.conn.broker:
 		a.failureText = fmt.Sprintf("the request was refused with %s (%s)", errorName(a.errorCode), p.isr.Text)
@@ -251,6 +272,9 @@ func (l *Ledger) recordFailure(a *attempt) {
 		a.failureText += a.whyUnanswered()
 	}
 }
+
+// wentNowhere reports whether a batch with acks=0 was for a topic or partition that did not exist.
+func (a *attempt) wentNowhere() bool { return a.producer.Acks == 0 && (a.noTopic || a.staleTopicID) }
 
 // whyUnanswered continues the text for a request that a running broker has not answered.
 func (a *attempt) whyUnanswered() string {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/minikafka/minikafka/internal/audit/advice"
 	"github.com/minikafka/minikafka/internal/audit/sent"
+	"github.com/minikafka/minikafka/internal/base/lists"
 	"github.com/minikafka/minikafka/server/audit"
 )
 
@@ -38,14 +39,18 @@ func (c *sentCheck) replaceFindings() {
 
 // keepOthers puts the findings back that the calls do not decide.
 func (c *sentCheck) keepOthers(audited *auditedRecords) {
+	excuses := c.unexplainedFailures(audited)
 	for _, f := range audited.unknown {
 		// If all records in the log have an id, those that are not remembered have one too, and are judged by now.
 		judged := c.whole && c.Visible && c.Strangers == 0 && (f.Kind != audit.Reordered || !c.sequential || c.IsDriven())
 		switch {
 		case !judged:
 			audited.others = append(audited.others, *f)
-		case f.IsLoss() && c.Successes == c.Calls && !c.topics[len(c.topics)-1].outside:
-			// Only an error excuses a lost offset. But a proxy may count too many of them.
+		case f.IsLoss() && !c.topics[len(c.topics)-1].outside: // A proxy may count too many lost offsets.
+			excused := min(excuses, f.Count) // Only an error excuses a lost offset.
+			excuses -= excused
+			f.Count -= excused
+			f.All = f.All[:min(int64(len(f.All)), f.Count)]
 			audited.others = append(audited.others, *f)
 		}
 	}
@@ -56,9 +61,26 @@ func (c *sentCheck) keepOthers(audited *auditedRecords) {
 	}
 }
 
+// unexplainedFailures counts the calls with an error whose records are neither in the log, nor in a finding with their id,
+// nor abandoned.
+func (c *sentCheck) unexplainedFailures(audited *auditedRecords) (count int64) {
+	for number := range sent.Number(len(c.IDs)) {
+		id := &c.IDs[number]
+		gone := lists.Filter(audited.byID[number], func(r *auditedRecord) bool { return isGone(r.finding) })
+		count += int64(max(min(id.Failures, id.Failures+id.Successes-c.stored(number)-int32(len(gone))), 0))
+	}
+	for _, f := range audited.unknown {
+		if f.Kind == audit.Abandoned {
+			count -= f.Count
+		}
+	}
+	return max(count, 0)
+}
+
+func isGone(f *audit.Finding) bool { return f.IsLoss() || f.Kind == audit.Abandoned }
+
 // noteUnknown says if records may or may not have had an id. The log shows that only for the records that it has.
 func (c *sentCheck) noteUnknown(unknown []*audit.Finding) {
-	isGone := func(f *audit.Finding) bool { return f.IsLoss() || f.Kind == audit.Abandoned }
 	if slices.ContainsFunc(unknown, isGone) {
 		c.report.omit(c.topic, needAttempts, "records of "+c.topic+" without an id",
 			"some records that are not in the log are too old to tell whether they had one")

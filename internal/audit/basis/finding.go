@@ -32,6 +32,8 @@ type Finding struct {
 	// IsUnacknowledged is set if the records are lost because their sends had no error, although no broker had acknowledged
 	// them, or no transaction had committed them.
 	IsUnacknowledged bool
+	// HadNoTopic is set if the records were sent with acks=0 to a topic or partition that did not exist.
+	HadNoTopic bool
 }
 
 // Response is what a Produce request has got.

@@ -69,6 +69,17 @@ func (l *look) take() {
 	}
 }
 
+// Calling returns the numbers of the goroutines in whose stacks a name occurs.
+func Calling(name string) (numbers []int64) {
+	for trace := range strings.SplitSeq(allStacks(), "\n\n") {
+		var number int64
+		if _, err := fmt.Sscanf(trace, "goroutine %d", &number); err == nil && Parse(trace).Has(name) {
+			numbers = append(numbers, number)
+		}
+	}
+	return numbers
+}
+
 func allStacks() string {
 	const usualTraceBytes = 2 << 10
 	for size := runtime.NumGoroutine() * usualTraceBytes; ; size *= 4 {

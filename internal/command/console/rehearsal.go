@@ -12,7 +12,6 @@ import (
 	"github.com/minikafka/minikafka/internal/accident"
 	"github.com/minikafka/minikafka/internal/base/lists"
 	"github.com/minikafka/minikafka/internal/command/control"
-	"github.com/minikafka/minikafka/internal/engine"
 	"github.com/minikafka/minikafka/internal/protocol/configs"
 	"github.com/minikafka/minikafka/server/cluster"
 )
@@ -99,5 +98,5 @@ func (v views) rehearse(ctx context.Context, test replay) ([]finding, error) {
 			return nil, errors.New(step.Verb + ": " + response.Error)
 		}
 	}
-	return append([]finding{}, lists.Map(engine.Of(c).Audit().Findings, findingOf)...), accident.Check(c)
+	return append([]finding{}, lists.Map(c.Audit().Findings, findingOf)...), accident.Check(c)
 }

@@ -130,7 +130,7 @@ func (c *Cluster) Close() error {
 }
 
 // Audit implements [cluster.Cluster].
-func (c *Cluster) Audit() *audit.Report { return c.Stage().Audit() }
+func (c *Cluster) Audit() *audit.Report { return c.Stage().Owner().Report() }
 
 func (c *Cluster) audit(expected ...auditor.Expectation) *audit.Report {
 	ctx, cancel := c.deadline()

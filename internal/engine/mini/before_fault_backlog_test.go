@@ -42,6 +42,7 @@ func TestFaultBehindABacklogWaitsAtMostTheWaitTimeout(t *testing.T) {
 			t.Parallel()
 			synctest.Test(t, func(t *testing.T) {
 				c := startSlowBacklog(t, tc.requests, minikafka.WaitTimeout(limit))
+				c.Accept("lost")
 				broker := c.Unchecked().Brokers()[0]
 				began := time.Now()
 				if err := tc.fault(broker); err != nil || time.Since(began) > limit+limit/10 {
@@ -84,6 +85,7 @@ func TestLaterLossDoesNotNameABacklog(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		c := startSlowBacklog(t, 200, minikafka.WaitTimeout(500*time.Millisecond))
+		c.Accept("lost")
 		c.Broker(0).Disk(minikafka.Disk{})
 		time.Sleep(time.Hour)
 		c.Broker(0).PowerOff()
@@ -121,6 +123,7 @@ func TestFaultsOfTheAbruptViewDoNotWait(t *testing.T) {
 			t.Parallel()
 			synctest.Test(t, func(t *testing.T) {
 				c := startSlowBacklog(t, 300)
+				c.Accept("lost")
 				began := time.Now()
 				if err := fault(engine.Abrupt(c.Unchecked())); err != nil || time.Since(began) > time.Second {
 					t.Errorf("the fault took %v behind a backlog of 1.5s: %v", time.Since(began), err)

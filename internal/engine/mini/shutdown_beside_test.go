@@ -312,6 +312,7 @@ func TestUnreadRequestsShortenAShutdownToo(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		c := startForHelpers(t)
+		c.Accept("lost")
 		began := time.Now()
 		await := beginShutdown(t, c)
 		conn := connectTo(t, c, 1)

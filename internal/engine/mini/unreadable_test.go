@@ -47,6 +47,7 @@ func TestClientsThatCannotWork(t *testing.T) {
 			var logged bytes.Buffer // The handler has a lock.
 			logger := slog.New(slog.NewTextHandler(&logged, &slog.HandlerOptions{Level: slog.LevelWarn}))
 			inBubble(t, func(t *testing.T, c *minikafka.Cluster) {
+				c.Accept("lost")
 				for _, b := range slices.Concat(c.Brokers(), c.Brokers()) {
 					if c.Leader("orders", 0) != b {
 						c.MoveLeader("orders", 0, b.ID())

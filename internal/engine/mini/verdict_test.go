@@ -96,6 +96,7 @@ func TestVerdictAfterHangingUp(t *testing.T) {
 		t.Skip("only Linux delivers to a local socket at once")
 	}
 	c := newAudited(t, 1)
+	c.Accept("lost")
 	first, second := c.connect(), c.connect()
 	c.Broker(0).Pause()
 	c.must(nil, first.Send(orderOf(-1, "a")))

@@ -9,8 +9,8 @@ import (
 	"github.com/minikafka/minikafka/server/audit"
 )
 
-// seen is what tests have seen of the audit. It cannot hold whole findings, because a finding grows when the same cause hits
-// further records. It is never changed.
+// seen is a set of the records in some findings. A finding grows when the same cause hits further records, so the set
+// cannot hold whole findings. A value is never changed.
 type seen struct {
 	// counts decide how many records of a finding are left.
 	counts basis.Origins
@@ -27,29 +27,28 @@ func nameOf(topic string, r audit.Record) uint64 {
 	return maphash.String(nameSeed, topic) ^ maphash.Comparable(nameSeed, r)
 }
 
-func namesIn(findings []audit.Finding) map[uint64]int64 {
-	names := map[uint64]int64{}
+func seenOf(findings []audit.Finding) seen {
+	s := seen{names: map[uint64]int64{}}
 	for _, f := range findings {
+		s.counts = s.counts.Add(f.Basis.Origins)
 		for _, record := range f.All {
-			names[nameOf(f.Topic, record)]++
+			s.names[nameOf(f.Topic, record)]++
 		}
 	}
-	return names
+	return s
 }
 
-func originsOf(findings []audit.Finding) (sum basis.Origins) {
-	for _, f := range findings {
-		sum = sum.Add(f.Basis.Origins)
-	}
-	return sum
+// seenIn is seenOf for a report, with the records that the calls of Sent have replaced.
+func seenIn(r *audit.Report) seen {
+	return seen{counts: r.Basis.Origins, names: seenOf(r.Findings).names}
 }
 
-func seenIn(r *audit.Report) seen { return seen{counts: r.Basis.Origins, names: namesIn(r.Findings)} }
+// has reports whether s has all records of a finding.
+func (s seen) has(f audit.Finding) bool {
+	return len(s.removeFrom(&audit.Report{Findings: []audit.Finding{f}}).Findings) == 0
+}
 
-// failingIn is seenIn for the findings that fail [Test.NoLoss], without their names.
-func failingIn(r *audit.Report) seen { return seen{counts: originsOf(r.Find(failing...))} }
-
-// with returns the union of both.
+// with returns the union of s and other.
 func (s seen) with(other seen) seen {
 	return seen{counts: union(s.counts, other.counts), names: union(s.names, other.names)}
 }
@@ -66,20 +65,6 @@ func union[K comparable](a, b map[K]int64) map[K]int64 {
 		both[key] = max(both[key], n)
 	}
 	return both
-}
-
-// lacksStoredID reports whether a finding has a record of [Test.Sent] that was stored, and that was not seen.
-func (s seen) lacksStoredID(f audit.Finding) bool {
-	return slices.ContainsFunc(f.All, func(r audit.Record) bool { return r.ID != "" && r.Offset >= 0 && s.names[nameOf(f.Topic, r)] == 0 })
-}
-
-func (s seen) hasPartOf(f *audit.Finding) bool {
-	for key := range f.Basis.Origins {
-		if s.counts[key] > 0 {
-			return true
-		}
-	}
-	return false
 }
 
 // removeFrom returns a copy of a report without the records that were seen.
@@ -102,7 +87,7 @@ func (s seen) removeFrom(r *audit.Report) *audit.Report {
 	return &rest
 }
 
-// takeFrom removes the records that both have from both, and reports whether any of the finding is left.
+// takeFrom removes the records that are in s and in f from both, and reports whether any record of f is left.
 func (s seen) takeFrom(f *audit.Finding) bool {
 	var all, taken int64
 	for key, n := range f.Basis.Origins {

@@ -1,23 +1,22 @@
 package engine
 
 import (
-	"maps"
 	"time"
 
 	"github.com/minikafka/minikafka/internal/audit/auditor"
-	"github.com/minikafka/minikafka/internal/audit/basis"
+	"github.com/minikafka/minikafka/internal/audit/sent"
 	"github.com/minikafka/minikafka/internal/base/lists"
 	"github.com/minikafka/minikafka/server/audit"
 )
 
-// past is what earlier tests have left behind. It is never changed.
+// past is what earlier tests have left behind.
 type past struct {
-	// skip lets an expectation ignore their records. It is nil if there were no such tests.
+	// skip lets an expectation ignore the records of those tests. It is nil if there were no such tests.
 	skip func(auditor.Expectation) auditor.Expectation
+	// seen has findings. See verdict_owed.go.
 	seen seen
-	// ended is when the last of them ended.
-	ended time.Time
-	// accidents is how many had begun by then.
+	// ended is when the last of those tests ended, and accidents is how many accidents had begun by then.
+	ended     time.Time
 	accidents int
 }
 
@@ -29,15 +28,41 @@ func (p past) since(x auditor.Expectation) auditor.Expectation {
 	return p.skip(x)
 }
 
-// BeginTest returns a test that begins now. Its name is that of package testing, or "".
+// BeginTest returns a Go test that begins now, on the calling goroutine. Its name is that of package testing, or "".
 func (s *Stage) BeginTest(name string) *Test {
 	skip := s.Ledger.FromNow(s.Peek)
+	var ofOthers seen // The new test's Accept must not excuse what an older test has yet to answer for.
+	if s.hasUnjudgedTest() {
+		if r := s.AuditLosses(); s.hasUnjudgedTest() {
+			ofOthers = seenIn(r)
+		}
+	}
 	s.tests.mu.Lock()
 	defer s.tests.mu.Unlock()
-	t := &Test{stage: s, name: name, began: time.Now(), past: s.tests.past, beginning: s.tests.clock}
+	t := &Test{stage: s, name: name, goroutine: sent.Goroutine(), began: time.Now(), past: s.tests.past}
 	t.past.skip = skip
+	t.past.seen = t.past.seen.with(ofOthers)
 	s.tests.open[t] = true
 	return t
+}
+
+// hasUnjudgedTest reports whether the verdict of an open test, or of an owner that is a test, has yet to begin.
+func (s *Stage) hasUnjudgedTest() bool {
+	owner := s.Owner()
+	defer owner.lock()()
+	for t := range s.tests.open {
+		if !t.isJudged {
+			return true
+		}
+	}
+	return s.OwnerIsTest && !owner.isJudged
+}
+
+// BeginSuite says that the tests with the name of t begin now. Earlier findings remain the owner's.
+func (t *Test) BeginSuite() {
+	t.End(Verdict{Report: t.Report()}, false)
+	defer t.lock()()
+	t.isSuite = true
 }
 
 // IsShared reports whether the cluster has outlived a test.
@@ -54,10 +79,9 @@ func (s *Stage) AwaitsVerdict() bool {
 	return s.RequireNoLoss || len(s.tests.open) > 0 || (s.OwnerIsTest && !owner.isJudged)
 }
 
-// End forgets what the test has set up. Tests that begin later ignore its records, and the findings that it has seen.
-// alone is set if the other open tests are its parents, or wait in t.Parallel. Those that wait then ignore the findings
-// that it has caused and seen.
-func (t *Test) End(alone bool) {
+// End follows the last verdict of t, and forgets what t has set up. Tests that begin later ignore the records and the
+// findings so far. alone is set if the other open tests are parents of t, or wait in t.Parallel.
+func (t *Test) End(v Verdict, alone bool) {
 	s := t.stage
 	owner := s.Owner()
 	if t == owner {
@@ -66,19 +90,18 @@ func (t *Test) End(alone bool) {
 	skip := s.Ledger.FromNow(s.Peek)
 	accidents := len(s.happenedSoFar())
 	defer t.lock()()
-	s.tests.past = past{skip: skip, seen: s.tests.past.seen.with(t.seen), ended: time.Now(), accidents: accidents}
-	owner.past.seen = s.tests.past.seen // It outlives the others.
-	if t == owner {
-		s.tests.waived = s.tests.waived.with(t.seen)
-	}
+	answered := t.answer(v)
+	s.tests.past = past{skip: skip, seen: s.tests.past.seen.with(seenIn(v.Report)), ended: time.Now(), accidents: accidents}
 	delete(s.tests.open, t)
+	for _, other := range s.tests.named {
+		if !s.tests.open[other] { // This is the owner, or a process between two of its tests.
+			other.past.seen = other.past.seen.with(answered)
+		}
+	}
 	waiting := 0
 	for other := range s.tests.open {
-		if other.isParentOf(t) || !other.hasBrokenBeside(t) {
-			other.answered = other.answered.with(t.seen)
-		}
 		if alone && other.waitsFor(t) {
-			other.past.seen = other.past.seen.with(seen{counts: t.caused, names: t.seen.names})
+			other.past.seen = other.past.seen.with(answered)
 			other.past.ended = s.tests.past.ended
 			other.past.accidents = accidents
 			waiting++
@@ -88,8 +111,15 @@ func (t *Test) End(alone bool) {
 	if waiting == len(s.tests.open) {
 		s.Ledger.EndTests()
 	}
+	kept := t.past.seen
 	t.past = s.tests.past
-	t.beginning = s.tests.clock
+	switch { // A last NoLoss must still fail for what no test has answered for.
+	case t == owner:
+		t.past.seen = kept
+	case t.isSuite:
+		t.past.seen = kept.with(seenOf(lists.Filter(v.Report.Findings, isLossOfClient)))
+	}
+	t.began = t.past.ended
 	for _, calls := range t.sent {
 		calls.End()
 	}
@@ -109,24 +139,11 @@ func (s *Stage) endOfFinishedTests() time.Time {
 	return ended
 }
 
-// waitsFor reports whether an open test waits in t.Parallel while another one runs alone.
+// waitsFor reports whether the open test t waits in t.Parallel, given that running runs alone.
 func (t *Test) waitsFor(running *Test) bool { return t.name != "" && !t.isParentOf(running) }
 
-// passOn keeps later tests from answering for the findings of a report. The caller holds the lock.
-func (t *Test) passOn(r *audit.Report) {
-	t.seen = t.seen.with(seenIn(r))
-	caused := maps.Clone(r.Basis.Origins)
-	for _, f := range r.Findings {
-		// A finding has the time of its first record, which an earlier test may have seen.
-		if f.Time.Before(t.began) && !t.past.seen.hasPartOf(&f) {
-			maps.DeleteFunc(caused, func(key basis.Origin, _ int64) bool { return f.Basis.Origins[key] > 0 })
-		}
-	}
-	t.caused = union(t.caused, caused)
-}
-
-// removeFrom returns a copy of a report without the findings that earlier tests have seen, and without their events. An
-// event stays if a remaining finding blames it, or if its broker was still down.
+// removeFrom returns a copy of a report without the findings and the events of earlier tests. An event stays if a
+// remaining finding blames it, or if its broker was still down.
 func (p past) removeFrom(r *audit.Report) *audit.Report {
 	own := p.seen.removeFrom(r)
 	blamed := map[int64]bool{}
