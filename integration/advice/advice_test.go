@@ -117,6 +117,7 @@ func (a advised) strictly(mode string, x minikafka.ExploreOptions) minikafka.Opt
 // isToldTheConfig shows that the careless settings lose a record, and that the report then ends with the config.
 func (a advised) isToldTheConfig(t *testing.T) {
 	c := minikafka.Start(t, safeCluster()...)
+	c.Accept("lost")
 	staged := c.Accident(minikafka.CrashBeforeReplication, topic, 0)
 	a.start(t, c, "produce", a.carelessSettings()).send(orders[0])
 	staged.Wait()

@@ -82,7 +82,8 @@ func (b *books) keep(t *testing.T, p libraries.Program, seed uint64) {
 	if b.proxied {
 		front = minikafka.Connect(t, r.Addrs()...)
 	}
-	front.Accept("lost")                              // The books are compared with the audit.
+	r.Accept("lost")
+	front.Accept("lost", "duplicated", "extra")       // The books are compared with the audit.
 	for try := 0; len(r.Records(topic)) == 0; try++ { // with such timeouts, a client may fail to start on a busy machine
 		if try == 5 {
 			t.Fatal("the producer has stored nothing")

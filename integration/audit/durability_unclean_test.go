@@ -30,6 +30,7 @@ func TestDurabilityWithUncleanElections(t *testing.T) {
 				o := newOrdeal(t, p, policy, 24*time.Hour, s,
 					minikafka.Config("min.insync.replicas", "1"), minikafka.Config("unclean.leader.election.enable", "true"),
 					minikafka.Config("offsets.topic.num.partitions", "1"), minikafka.Config("log.roll.ms", "100"))
+				o.Accept("lost")
 				o.passUncleanly()
 				o.compareWithAudit()
 			})

@@ -27,6 +27,7 @@ func newFranzProducer(t *testing.T, c *minikafka.Cluster, opts ...kgo.Opt) *kgo.
 func TestReusedRecordHidesNoLoss(t *testing.T) {
 	t.Parallel()
 	c := minikafka.Start(t, minikafka.Brokers(3), minikafka.Topic(topic, 1))
+	c.Accept("lost")
 	client := newFranzProducer(t, c,
 		kgo.DisableIdempotentWrite(), kgo.RequiredAcks(kgo.LeaderAck()), kgo.ProducerLinger(0))
 	ping := kgo.StringRecord("ping")

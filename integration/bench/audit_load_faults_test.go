@@ -29,6 +29,7 @@ func TestAuditUnderLoadWithLosses(t *testing.T) {
 		for _, client := range loadClients {
 			t.Run(fmt.Sprint(records, "/", client.name), func(t *testing.T) {
 				l := startLoad(t, acksOne)
+				l.Accept("lost")
 				send := client.start(t, l)
 				round := records / loadCrashes
 				for i := range loadCrashes {
@@ -117,6 +118,7 @@ func TestAuditUnderLoadWithLostMarkers(t *testing.T) {
 	for _, records := range loadRecords(t) {
 		t.Run(fmt.Sprint(records), func(t *testing.T) {
 			c := minikafka.Start(t, minikafka.Brokers(3), minikafka.Topic(loadTopic, 1, minikafka.Replicas(0, 0, 1)))
+			c.Accept("lost")
 			c.MoveTransactionCoordinator("load", 2)
 			producer := target{seeds: c.Addrs()[2:]}.client(t, kgo.TransactionalID("load"), kgo.TransactionTimeout(loadPatience),
 				kgo.MetadataMinAge(10*time.Millisecond), kgo.AlwaysRetryEOF())

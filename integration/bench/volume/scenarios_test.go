@@ -115,6 +115,7 @@ func divergence(r *run) {
 			r.c.WaitISR(topic, 0)
 		})
 	}
+	r.c.Accept("lost")
 	loseTail("unsynced", r.c.Broker(0), r.c.Broker(1), (*minikafka.Node).Crash)
 	loseTail("synced", r.c.Broker(1), r.c.Broker(0), (*minikafka.Node).Shutdown)
 	r.measureRestart("power-off", 1, (*minikafka.Node).PowerOff)
