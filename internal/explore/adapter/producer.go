@@ -137,6 +137,9 @@ func (p *Producer) Close() error {
 	return p.err
 }
 
+// HasExited implements [workload.Process].
+func (p *Producer) HasExited() bool { return notify.Closed(p.ended) }
+
 func (p *Producer) isOpen() bool { return notify.Closed(p.opened) && p.instance != nil }
 
 // Kill ends the process with all its children, and waits for that.

@@ -40,9 +40,15 @@ func (r *Run) close() (pending int, took time.Duration) {
 		r.pace.Holds = r.pace.Lags && took < quickClose
 	}
 	if r.hang == nil {
-		r.awaitFor(lateResults, func() bool { return r.results == len(r.records) || r.endErr != nil })
+		r.awaitFor(lateResults, r.hasLastResult)
 	}
 	return pending, took
+}
+
+// hasLastResult is a condition for code that has ended.
+func (r *Run) hasLastResult() bool {
+	process, isProcess := r.Code.(Process)
+	return r.results == len(r.records) || r.endErr != nil || (isProcess && process.HasExited())
 }
 
 func (r *Run) awaitEnd() bool {

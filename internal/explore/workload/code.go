@@ -40,6 +40,8 @@ type Process interface {
 	CPU() time.Duration
 	// Places says where it is, which may end it.
 	Places() []string
+	// HasExited reports whether it has ended, and all its output has been read.
+	HasExited() bool
 	// Output returns the end of what it has printed, apart from results.
 	Output() string
 }

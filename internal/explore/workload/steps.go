@@ -56,7 +56,7 @@ func (r *Run) warmUp(keys ...string) {
 	if r.isFirst() || r.pace.Lags {
 		limit = r.quiet()
 	}
-	if r.awaitComputing(limit, func() bool { return call[0].isSettled() || r.Accident.Status().Begun }) {
+	if r.awaitComputing(limit, func() bool { return !call[0].isPending() || r.Accident.Status().Begun }) {
 		r.settle(call)
 		// A record is stored before its response arrives, and the next step is meant for an idle client.
 		r.awaitFor(time.Second, call[len(call)-1].hasResult)

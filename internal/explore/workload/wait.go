@@ -39,6 +39,9 @@ func (r *Run) await(quiet time.Duration, done func() bool) bool {
 			seen = r.progress
 			return seen != before
 		})
+		if !hasMoved {
+			r.noteLost(r.nextLosses())
+		}
 		if r.isInAccident() || hasMoved {
 			idle = 0
 		}
@@ -90,11 +93,11 @@ func (r *Run) quiet() time.Duration {
 	return min(5*time.Second, r.Patience)
 }
 
-// settle waits until each of some records is stored or has failed, and reports whether that has happened.
+// settle waits until each of some records is stored, has failed or is lost, and reports whether that has happened.
 func (r *Run) settle(some []*record) bool {
 	r.noteAwaited()
 	return r.await(r.quiet(), func() bool {
-		for len(some) > 0 && some[0].isSettled() {
+		for len(some) > 0 && !some[0].isPending() {
 			some = some[1:]
 		}
 		return len(some) == 0
