@@ -233,3 +233,60 @@ func TestAccidentsOfABurstReachASmallQueue(t *testing.T) {
 		}
 	}
 }
+
+// promisesEarly reports a success when a record is in its queue, behind which is a rate limit. It silently drops the nth
+// record, unless that is 0.
+func promisesEarly(dropped int) habit {
+	return func(s *shop) {
+		batchesUntil(400, time.Second)(s)
+		send := s.send
+		queue, ended := make(chan workload.Record, 300), make(chan struct{})
+		go func() {
+			defer close(ended)
+			for r := range queue {
+				send([]workload.Record{r})
+			}
+		}()
+		calls := 0
+		s.send = func(records []workload.Record) {
+			for _, r := range records {
+				if calls++; calls != dropped {
+					queue <- r
+				}
+				s.to.Result(r.ID, nil)
+			}
+		}
+		s.close = func() error {
+			close(queue)
+			<-ended
+			return s.client.Flush(s.ctx)
+		}
+	}
+}
+
+func TestNoRunIsGivenUpWhileTheCodeOwesARecord(t *testing.T) {
+	t.Parallel()
+	for _, run := range []string{"close-after-burst/healthy", "flood/no-leader@2", "long-life/healthy"} {
+		t.Run(run, func(t *testing.T) {
+			t.Parallel()
+			// The records that are stored in time end before the dropped one, so a repetition would pass.
+			r := testShop(t, safe, only(run), inRuns(run, promisesEarly(690)))
+			mustFind(t, r, "lost")
+			mustOmit(t, r, "withdrawn")
+			if len(r.Findings) != 1 || r.Findings[0].Count != 1 || r.Took > 10*time.Minute {
+				t.Errorf("after %v:\n%s", r.Took, r)
+			}
+
+			r = testShop(t, safe, only(run), inRuns(run, promisesEarly(0)))
+			mustPass(t, r)
+			mustSay(t, r, "Not tested: the run "+run+" with more than ")
+		})
+	}
+}
+
+func TestTimeThatEndsBeforeTheDebtIsPaidLeavesNoVerdict(t *testing.T) {
+	t.Parallel()
+	const run = "flood/no-leader@2"
+	r := testShop(t, safe, only(run), inRuns(run, promisesEarly(690)), endsWithin(3*time.Minute))
+	mustSay(t, r, "could not tell", "still owed records that it had reported as delivered", "raise that limit for this test")
+}
