@@ -33,8 +33,12 @@ func parsePosition(text string, now time.Time) (position, error) {
 		return position{-1, max(0, now.Add(-ago).UnixMilli())}, nil
 	}
 	for _, layout := range timeLayouts {
-		if at, err := time.Parse(layout, strings.Replace(text, " ", "T", 1)); err == nil {
-			return position{-1, max(0, at.UnixMilli())}, nil
+		switch at, err := time.Parse(layout, strings.Replace(text, " ", "T", 1)); {
+		case err != nil:
+		case at.UnixMilli() < 0:
+			return position{}, badRequest("--to %q is before 1970, when Kafka's time begins: correct the year, or write start", text)
+		default:
+			return position{-1, at.UnixMilli()}, nil
 		}
 	}
 	return position{}, badRequest("--to %q: write start, end, an offset, a time such as 2026-01-31T12:00:00Z, or how long ago, such as 10m or 2d", text)
