@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -91,15 +92,19 @@ func TestClusterSurvivesEndlessRequests(t *testing.T) {
 	if _, err := stalled.Write(bytes.Repeat(part, 8)); err != nil {
 		t.Fatal(err)
 	}
-	for range 2 {
+	var sending sync.WaitGroup
+	for range 4 {
 		conn, sent := begin()
-		for err := error(nil); err == nil; sent += len(part) {
-			_, err = conn.Write(part)
-		}
-		if response, _ := io.ReadAll(conn); sent < limits.RecordsBytes || !bytes.Contains(response, []byte("1024 MiB")) {
-			t.Fatalf("the response after %d bytes is %q: %.500s", sent, response, s.stderr)
-		}
+		sending.Go(func() {
+			for err := error(nil); err == nil; sent += len(part) {
+				_, err = conn.Write(part)
+			}
+			if response, _ := io.ReadAll(conn); sent < limits.RequestBytes || !bytes.Contains(response, []byte("256 MiB")) {
+				t.Errorf("the response after %d bytes is %q: %.500s", sent, response, s.stderr)
+			}
+		})
 	}
+	sending.Wait()
 	p.must("topics", "create", "orders", "--control", socket)
 }
 

@@ -19,8 +19,10 @@ const (
 	NewPartitions = 10_000
 	// SmallFileBytes limits a file with keys, certificates, a token or a few facts. All public authorities take 0.2 MiB.
 	SmallFileBytes = 16 << 20
-	// RecordsBytes limits an input with records that is held in memory: a fixture, a control request or a saved run.
+	// RecordsBytes limits an input with records that is held in memory: a fixture or a saved run.
 	RecordsBytes = 1 << 30
+	// RequestBytes limits a request to the control socket. Decoding it takes several times as much.
+	RequestBytes = 256 << 20
 )
 
 // ErrTooLarge is an input that exceeds its limit.

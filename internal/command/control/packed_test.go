@@ -56,7 +56,7 @@ func TestPackedRecordsOfARequest(t *testing.T) {
 		if err := writeRequest(&conn, test.req); err != nil {
 			t.Fatal(err)
 		}
-		if got, err := decodeRequest(&conn, 2*MaxPackedBytes); len(got.Records) != test.records || (err == nil) != (test.records > 0) {
+		if got, err := decodeRequest(&conn, growTo(2*MaxPackedBytes)); len(got.Records) != test.records || (err == nil) != (test.records > 0) {
 			t.Errorf("%s: got %d records and %v, want %d", name, len(got.Records), err, test.records)
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"runtime"
 	"sync"
 
+	"github.com/minikafka/minikafka/internal/base/limits"
 	"github.com/minikafka/minikafka/internal/storage/datadir"
 )
 
@@ -32,12 +33,13 @@ type Socket struct {
 	closed  chan struct{}
 	once    sync.Once
 	serving sync.WaitGroup
+	memory  memory
 }
 
 // Listen listens on the socket given by flag or environment, or else in the data directory, or else in the user's
 // directory. Requests wait until [Socket.Serve] is called.
 func Listen(env Environment, path, dataDir string) (*Socket, error) {
-	c := &Socket{ready: make(chan struct{}), closed: make(chan struct{})}
+	c := &Socket{ready: make(chan struct{}), closed: make(chan struct{}), memory: newMemory(sharedBytes, limits.RequestBytes)}
 	path = cmp.Or(path, env(SocketEnv))
 	if dataDir != "" {
 		_ = os.MkdirAll(dataDir, 0o755) // The socket may be in it. If this fails, the cluster reports why.
