@@ -55,7 +55,7 @@ func JudgeSaved(path string) (*report.Report, error) {
 	r.Confirm(normal, saved.Control)
 	r.Conclude()
 	if judged.Doubt != nil && !r.Fails() {
-		r.Undecided = judged.Doubt.Error()
+		r.SetUndecided(judged.Doubt)
 	}
 	return r, nil
 }

@@ -63,7 +63,7 @@ func (p Partition) String() string {
 		text += fmt.Sprintf("committed %d", p.Committed)
 	}
 	if p.Log == nil {
-		return text + "; no leader responds"
+		return text + "; " + p.Obstacle()
 	}
 	if p.Fetched > 0 {
 		text += fmt.Sprintf(", fetched up to %d", p.Fetched)
@@ -74,22 +74,27 @@ func (p Partition) String() string {
 	if p.Lag() >= 0 {
 		text += fmt.Sprintf(", lag %d", p.Lag())
 	}
-	return text + p.obstacle()
+	if obstacle := p.Obstacle(); obstacle != "" {
+		text += "; " + obstacle
+	}
+	return text
 }
 
-// obstacle continues the line with what keeps records from the group, if the brokers know of something.
-func (p Partition) obstacle() string {
+// Obstacle says what keeps records from the group. It is "" if the brokers know of nothing.
+func (p Partition) Obstacle() string {
 	switch l := p.Log; {
+	case l == nil:
+		return "no leader responds"
 	case p.Committed > l.End:
-		return "; the committed offset is beyond the log's end"
+		return "the committed offset is beyond the log's end"
 	case p.Committed >= 0 && p.Committed < l.Start:
-		return fmt.Sprintf("; the records before offset %d are deleted", l.Start)
+		return fmt.Sprintf("the records before offset %d are deleted", l.Start)
 	case l.LastStable < l.HighWatermark && p.Fetched <= l.LastStable:
-		return fmt.Sprintf("; an open transaction stops read_committed consumers at offset %d", l.LastStable)
+		return fmt.Sprintf("an open transaction stops read_committed consumers at offset %d", l.LastStable)
 	case l.HighWatermark < l.End:
-		return fmt.Sprintf("; the log ends at %d, but consumers can only read up to the high watermark", l.End)
+		return fmt.Sprintf("the log ends at %d, but consumers can only read up to the high watermark", l.End)
 	case p.BeganAt > 0:
-		return fmt.Sprintf("; without an offset, it began at %d, as with auto.offset.reset=latest", p.BeganAt)
+		return fmt.Sprintf("without an offset, it began at %d, as with auto.offset.reset=latest", p.BeganAt)
 	}
 	return ""
 }

@@ -3,7 +3,6 @@ package control
 import (
 	"cmp"
 	"slices"
-	"strings"
 
 	"github.com/minikafka/minikafka/internal/audit/lag"
 	"github.com/minikafka/minikafka/server/cluster"
@@ -41,9 +40,7 @@ func withLag(c cluster.Cluster, g cluster.GroupState) groupResult {
 			end := max(highWatermark, s.Log(s.Leader).LogEnd)
 			p.Log = &lag.Log{Start: s.LogStart, LastStable: highWatermark, HighWatermark: highWatermark, End: end}
 		}
-		text := p.String()
-		_, note, _ := strings.Cut(text, "; ")
-		result.Lag = append(result.Lag, partitionLag{o, highWatermark, p.Lag(), note, text})
+		result.Lag = append(result.Lag, partitionLag{o, highWatermark, p.Lag(), p.Obstacle(), p.String()})
 	}
 	return result
 }

@@ -115,7 +115,8 @@ func TestRepeatedWorkNamesItsTopicsOnce(t *testing.T) {
 // The command prints the steps of such an error on lines of their own.
 func TestErrStaysUndecided(t *testing.T) {
 	t.Parallel()
-	r := Report{Undecided: judge.Undecided("the time was up").Error()}
+	var r Report
+	r.SetUndecided(judge.Undecided("the time was up"))
 	if err := r.Err(); !errors.Is(err, judge.ErrUndecided) || err.Error() != r.Undecided {
 		t.Errorf("got %v", err)
 	}
