@@ -57,7 +57,7 @@ var kindTexts = map[Kind]struct{ title, done, meaning string }{
 	BrokenPromise: {"Broken promise", "", "Kafka never does this. It is a bug in minikafka: please report it with this page."},
 	ReadThenLost:  {"Read, then lost", "lost", "A consumer has read records that no longer exist."},
 	Lost:          {"Lost", "lost", "The producer counts the records as stored, but they are gone."},
-	Abandoned:     {"Abandoned", "abandoned", "The records were refused, were aborted or got no response. They were not sent again, and are not in the log."},
+	Abandoned:     {"Abandoned", "abandoned", "The records were refused, were aborted or got no response, and are not in the log."},
 	Duplicated:    {"Duplicated", "duplicated", "The records were sent once, but are in the log more than once."},
 	AbortedRead:   {"Aborted, but readable", "readable though aborted", "The transaction was aborted, but read_committed consumers get its records."},
 	Reordered:     {"Reordered", "reordered", "The records are in the log behind records that were sent later."},

@@ -153,13 +153,17 @@ func (t *trace) neverStored(m *message) {
 func (t *trace) abandoned(m *message) {
 	o := m.first()
 	cause := o.failureText + ", and was not sent again"
+	fix := m.againstGivingUp()
 	if len(m.attempts) > 1 {
-		cause = o.failureText + ", and the client gave up after further retries"
+		cause = o.failureText + ", and no retry has succeeded"
+		if t.connected[o.producer.ClientID] { // It may still retry, so nothing points to a defect.
+			fix = fix.Without(advice.SuspectLibrary)
+		}
 	}
 	if last := m.lastAnswered(); last.errorCode != o.errorCode && last.errorCode != basis.NoResponse {
 		cause += "; the last error was " + errorName(last.errorCode)
 	}
-	t.find(audit.Abandoned, m, o, cause, m.againstGivingUp())
+	t.find(audit.Abandoned, m, o, cause, fix)
 }
 
 // find adds a finding about a message, which blames one of its attempts, and has the offsets of copies in that partition.

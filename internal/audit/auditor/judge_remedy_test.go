@@ -30,6 +30,19 @@ func TestRemedyForWrongOrder(t *testing.T) {
 	}
 }
 
+func TestAConnectedClientMayStillRetry(t *testing.T) {
+	t.Parallel()
+	const retries = "send a id=7 ms=1 error=NOT_ENOUGH_REPLICAS, send a id=7 ms=1 error=NOT_ENOUGH_REPLICAS"
+	for steps, isSuspect := range map[string]bool{retries: false, retries + ", close": true} {
+		afterSteps(t, steps, func(t *testing.T, s *scene) {
+			f := s.report().Find(audit.Abandoned)[0]
+			if !strings.HasSuffix(f.Cause, "no retry has succeeded") || strings.Contains(f.Remedy, "version") != isSuspect {
+				t.Errorf("%s: %s: %s", steps, f.Cause, f.Remedy)
+			}
+		})
+	}
+}
+
 func TestTextsOfRemedies(t *testing.T) {
 	t.Parallel()
 	var text strings.Builder

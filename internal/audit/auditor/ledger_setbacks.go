@@ -44,13 +44,14 @@ type setback struct {
 type clientEvidence struct {
 	setbacks    []*setback
 	outages     []outage
-	onlyLibrary string // see [Ledger.onlyLibrary]
+	onlyLibrary string          // see [Ledger.onlyLibrary]
+	connected   map[string]bool // see [Ledger.connected]
 }
 
 // clientEvidence copies what a report needs. The caller holds mu.
 func (l *Ledger) clientEvidence() clientEvidence {
 	hasReachedAddress := func(s *setback) bool { return s.Kind == advice.OtherAddress && l.libraries[s.ClientID].hasProduced }
-	return clientEvidence{slices.DeleteFunc(slices.Clone(l.setbacks), hasReachedAddress), slices.Clone(l.outages), l.onlyLibrary()}
+	return clientEvidence{slices.DeleteFunc(slices.Clone(l.setbacks), hasReachedAddress), slices.Clone(l.outages), l.onlyLibrary(), l.connected()}
 }
 
 func (s *setback) String() string { return fmt.Sprintf("broker %d %s", s.Broker, s.What) }

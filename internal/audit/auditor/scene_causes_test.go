@@ -105,7 +105,7 @@ func TestCausesOfFailedRequests(t *testing.T) {
 		{
 			"the last retry gets no response",
 			"send a error=MESSAGE_TOO_LARGE, send a response=none stored=no",
-			"abandoned a", "after further retries. Fix: Send smaller records",
+			"abandoned a", "no retry has succeeded. Fix: Send smaller records",
 		},
 		{"the topic is deleted after another error", "send a error=MESSAGE_TOO_LARGE, delete-topic", "abandoned a", "Fix: Send smaller records"},
 		{"a fault pretends that the topic is unknown", "send a error=UNKNOWN_TOPIC_OR_PARTITION response=forged, delete-topic", "abandoned a", "!that exist"},

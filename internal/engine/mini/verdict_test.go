@@ -318,7 +318,7 @@ func TestRequireNoLossAtTheEnd(t *testing.T) {
 		"1 missing":     {true, func(c audited) { c.ExpectCount("orders", 2) }},
 		"1 extra":       {true, func(c audited) { c.Expect("orders") }},
 		"1 unavailable": {false, func(c audited) { c.Broker(0).Crash() }},
-		"Not judged: requests in progress on broker 0": {false, func(c audited) {
+		"Not judged: requests in progress on broker 0, because it is paused": {false, func(c audited) {
 			held := c.Fault(faults.Fault{APIs: []string{"Produce"}, DelayRequest: faults.UntilRemoved})
 			c.must(nil, c.connect().Send(orderOf(1, "b")))
 			held.Wait(1)
