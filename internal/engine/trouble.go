@@ -12,9 +12,11 @@ import (
 
 // Outage says which of the nodes that a partition depends on are missing.
 type Outage struct {
-	// Brokers are its replicas that are down or paused, or cut off from a controller that another replica reaches.
+	// Brokers are its replicas that are down or paused, or cut off from the controller.
 	Brokers []int32
-	// Controllers names the controllers or links that must return before any election, such as "the controller". It is "" if none must.
+	// These are among them: CutOff are running, Full would halt again because of their disks, and PoweredOff may lack records.
+	CutOff, Full, PoweredOff []int32
+	// Controllers names the controllers that must return before any election, such as "the controller". It is "" if none must.
 	Controllers string
 }
 
@@ -26,6 +28,8 @@ func Diagnose(p *cluster.PartitionState, o Outage) {
 	case o.Controllers != "" && (p.HighWatermark < 0 || slices.Contains(o.Brokers, p.Leader)):
 		p.Trouble = fmt.Sprintf("%s/%d has no leader that responds, and no controller is active, so it can be neither written nor read: %s",
 			p.Topic, p.Partition, repairOfLeader(p, o))
+	case p.HighWatermark < 0 && slices.Contains(o.Brokers, p.Leader) && len(brokersForElection(p, o)) > 0: // Its session has yet to end.
+		p.Trouble = fmt.Sprintf("%s/%d has no leader that responds, so it can be neither written nor read: %s", p.Topic, p.Partition, repairOfLeader(p, o))
 	case len(p.ISR) < p.MinISR:
 		if len(p.ISR) < len(p.Replicas) && p.HighWatermark >= 0 {
 			p.Unreadable = max(0, p.Log(p.Leader).LogEnd-p.HighWatermark)
@@ -33,8 +37,8 @@ func Diagnose(p *cluster.PartitionState, o Outage) {
 		p.Trouble = fmt.Sprintf("%s/%d has %d of the %d in-sync replicas that min.insync.replicas requires, so acks=all is refused%s: %s, "+
 			"or lower min.insync.replicas with minikafka topics alter %[1]s --set min.insync.replicas=%[3]d",
 			p.Topic, p.Partition, len(p.ISR), p.MinISR, unreadable(p.Unreadable), repairOfISR(p))
-		if o.Controllers != "" {
-			p.Trouble += "; first bring back " + o.Controllers
+		if first := o.repair(o.CutOff); first != "" {
+			p.Trouble += "; first " + first
 		}
 	}
 }
@@ -51,32 +55,59 @@ func unreadable(records int64) string {
 
 func repairOfLeader(p *cluster.PartitionState, o Outage) string {
 	brokers := brokersForElection(p, o)
+	repair := o.repair(brokers)
 	switch {
-	case o.Controllers != "":
-		return "bring back " + strings.TrimSuffix(o.Controllers+" and "+brokers, " and ")
-	case brokers == "":
+	case repair == "":
 		return "wait for the election, or repair the disks and links of its brokers"
+	case o.Controllers != "":
+		return repair
 	case len(p.Replicas) == 1:
-		return "bring back " + brokers + ", which has its only replica"
+		return repair + ", which has its only replica"
 	case len(o.Brokers) == len(p.Replicas): // Even an unclean election needs a running replica.
-		return "bring back " + brokers
+		return repair
+	case len(among(brokers, o.PoweredOff)) == len(brokers):
+		return repair + ", or elect an unclean leader; after a power cut, either way may lose records"
 	}
-	return "bring back " + brokers + ", or elect an unclean leader, which may lose records"
+	return repair + ", or elect an unclean leader, which may lose records"
 }
 
-// brokersForElection names the brokers whose return gives a partition a leader, or returns "" if none is missing.
+// repair returns the steps that bring back the controllers and some brokers, or "" if none is needed.
+func (o Outage) repair(brokers []int32) string {
+	var steps, returning []string
+	if full := among(brokers, o.Full); len(full) > 0 {
+		steps = append(steps, "repair the full disk of "+someBrokers(len(full), full))
+	}
+	if cutOff := among(brokers, o.CutOff); len(cutOff) > 0 {
+		steps = append(steps, "heal the links of "+someBrokers(len(cutOff), cutOff))
+	}
+	if o.Controllers != "" {
+		returning = append(returning, o.Controllers)
+	}
+	if down := lists.Filter(brokers, func(id int32) bool { return !slices.Contains(o.CutOff, id) }); len(down) > 0 {
+		returning = append(returning, someBrokers(len(down), down))
+	}
+	if returning != nil {
+		steps = append(steps, "bring back "+strings.Join(returning, " and "))
+	}
+	return strings.Join(steps, ", then ")
+}
+
+func among(brokers, others []int32) []int32 {
+	return lists.Filter(brokers, func(id int32) bool { return slices.Contains(others, id) })
+}
+
+// brokersForElection returns the missing brokers whose return gives a partition a leader.
 //
 // One member of the ELR may not be enough, because a broker leaves the ELR when it returns from a crash. The controller
 // then waits until the ELR is empty, and elects the last known leader.
-func brokersForElection(p *cluster.PartitionState, o Outage) string {
+func brokersForElection(p *cluster.PartitionState, o Outage) []int32 {
 	canTakeOver := func(id int32) bool { return p.Leader >= 0 && !slices.Contains(o.Brokers, id) && p.Log(id).LogEnd >= 0 }
 	candidates := slices.Concat(p.ISR, p.ELR, p.LastKnownELR)
 	isNeeded := func(id int32) bool { return len(candidates) == 0 || slices.Contains(candidates, id) }
-	missing := lists.Filter(o.Brokers, isNeeded)
-	if len(missing) == 0 || slices.ContainsFunc(p.ISR, canTakeOver) {
-		return ""
+	if slices.ContainsFunc(p.ISR, canTakeOver) {
+		return nil
 	}
-	return someBrokers(len(missing), missing)
+	return lists.Filter(o.Brokers, isNeeded)
 }
 
 func repairOfISR(p *cluster.PartitionState) string {

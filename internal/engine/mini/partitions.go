@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/minikafka/minikafka/election"
-	"github.com/minikafka/minikafka/internal/base/lists"
 	"github.com/minikafka/minikafka/internal/engine"
 	"github.com/minikafka/minikafka/log"
 	"github.com/minikafka/minikafka/server/cluster"
@@ -113,16 +112,27 @@ func (c *Cluster) partitionState(image *election.Image, topic string, id log.Par
 
 // outage returns the nodes that some replicas lack.
 func (ns *nodeSet) outage(replicas []int32) engine.Outage {
-	hasQuorum, hasCandidate := ns.quorum(), slices.ContainsFunc(replicas, ns.isElectable)
-	isAway := func(id int32) bool { return !ns.isUp(id) || (hasCandidate && !ns.isElectable(id)) }
-	o := engine.Outage{Brokers: lists.Filter(replicas, isAway)}
+	var o engine.Outage
+	hasQuorum := ns.quorum()
+	for _, id := range replicas {
+		switch n := ns.broker(id); {
+		case n == nil:
+		case n.up() && (!hasQuorum || ns.isElectable(id)):
+			continue
+		case n.up():
+			o.CutOff = append(o.CutOff, id)
+		case n.disk.isFull():
+			o.Full = append(o.Full, id)
+		case n.State() == cluster.PoweredOff:
+			o.PoweredOff = append(o.PoweredOff, id)
+		}
+		o.Brokers = append(o.Brokers, id)
+	}
 	switch {
 	case !hasQuorum && len(ns.controllers) == 1:
 		o.Controllers = "the controller"
 	case !hasQuorum:
 		o.Controllers = "a majority of the controllers"
-	case !hasCandidate && len(o.Brokers) < len(replicas):
-		o.Controllers = "the links to the controller"
 	}
 	return o
 }
