@@ -163,5 +163,5 @@ test('messages name the fields of the page', async t => {
   await ui.press('Groups')
   await ui.press('Reset offsets')
   await ui.submit()
-  await ui.see('#toast', /^The offsets of billing are reset.$/)
+  await ui.see('#toast', /^group "billing" continues with wide\/0 at 0, /)
 })

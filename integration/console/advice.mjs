@@ -223,3 +223,56 @@ test('advice: a folded target does not apply, all nodes are reported, and a miss
   assert.equal(await ui.page.locator('dialog [name=topic]').inputValue(), 'orders')
   await expectRefusal(ui, { topic: '__transaction_state' }, 'is an internal topic')
 })
+
+test('advice: a reset refuses a year before 1970, and says where a late time leads', async t => {
+  const { cluster, ui } = await begin(t, [...oneBroker, '--topic=orders'], ['produce orders a b c', 'groups reset billing orders --to=2'], 'Groups')
+  await ui.press('Reset offsets')
+  await ui.page.getByLabel('To', { exact: true }).selectOption('time')
+  for (const year of ['0027', '0202', '1027']) await expectRefusal(ui, { at: `${year}-01-08T12:00` }, `${year}-01-08 12:00 is before 1970`)
+  assert.match(await cluster.command('groups'), /committed 2,/)
+  await ui.submit({ at: '2072-01-08T12:00' })
+  await ui.see('#toast', 'continues with orders/0 at 3 (its end)')
+})
+
+test('advice: a commit beyond the end has a warning in the list', async t => {
+  const { cluster, ui } = await begin(t, [...oneBroker, '--topic=orders'], ['produce orders a b c'], 'Groups')
+  const admin = cluster.client().admin()
+  await admin.setOffsets({ groupId: 'billing', topic: 'orders', partitions: [{ partition: 0, offset: '500' }] }).finally(admin.disconnect)
+  await ui.see('.list .badge.warn', 'committed beyond the end of 1 partition')
+  assert.equal(await ui.page.locator('.badge.good', { hasText: 'lag' }).count(), 0)
+})
+
+test('advice: the focus stays on its record while others arrive', async t => {
+  const { ui, shell } = await begin(t, [...oneBroker, '--topic=orders'], ['produce orders a b c'], 'Records')
+  await ui.page.getByLabel('Open offset 1').focus()
+  await shell('produce orders d e')
+  await ui.see('[aria-label="Open offset 4"]')
+  await ui.page.keyboard.press('Enter')
+  assert.equal(await ui.page.locator('dialog h2').innerText(), 'orders/0, offset 1')
+})
+
+test('advice: a copy has a place for a program whose records were kept', async t => {
+  const { cluster, ui } = await begin(t, ['--topic=orders=0:1:2'])
+  await ui.act('hold')
+  await cluster.send(1, [{ value: 'a book' }])
+  await ui.see('.badge', /^ISR 0$/)
+  await ui.act('crash', '[aria-label="broker 0"]')
+  await ui.act('restart', '[aria-label="broker 0"]')
+  await ui.see('.logs th', 'broker 0 leader')
+  await ui.act('release', '.verbs')
+  await ui.see('.finding.good')
+  assert.match(await ui.verdict(), /writes no record/)
+  await ui.see('.verdict .warn')
+  await ui.press('Close')
+  const script = await ui.copy('Shell script')
+  assert.match(script, /--fail-on=lost.*hold orders\/0\n# Run your program here.*\n# minikafka wait isr \S+ orders\/0 0 /s)
+  assert.match(await ui.copy('Go test'), /\/\/ _ = c.Unchecked\(\).WaitISR\("orders", 0, 0\)/)
+  const { code, output } = await run('sh', '-c', script.replace(/# Run your program.*/, 'minikafka produce --acks=1 orders book').replaceAll('# minikafka', 'minikafka'))
+  assert.equal(code, 0, output)
+  assert.doesNotMatch(output, /timed out/)
+})
+
+test('advice: a full disk shows its size', async t => {
+  const { ui } = await begin(t, orders, ['disk 2 full-after=2000'])
+  await ui.see('.in-force', /broker 2: full after 2\skB/)
+})

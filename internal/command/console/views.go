@@ -12,6 +12,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/minikafka/minikafka/internal/audit/advice"
 	"github.com/minikafka/minikafka/internal/base/lists"
 	"github.com/minikafka/minikafka/internal/command/control"
 	"github.com/minikafka/minikafka/internal/engine"
@@ -161,7 +162,8 @@ const maxFindings, victimsShown = 100, 5
 // finding has its records as bytes, because a JSON string cannot hold all of them.
 type finding struct {
 	audit.Finding
-	Records []victim `json:"records"`
+	Records    []victim `json:"records"`
+	SafeConfig string   `json:"safe_config,omitempty"`
 }
 
 // victim is a record of a finding. Its key and value may be cut.
@@ -182,7 +184,7 @@ func findingOf(f audit.Finding) finding {
 		return v
 	})
 	f.All = nil
-	return finding{f, victims}
+	return finding{f, victims, advice.SafeConfigs(f.SafeConfigFor)}
 }
 
 // audit returns the worst findings, and what they have cost: the page rests accordingly.

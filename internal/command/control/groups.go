@@ -57,18 +57,22 @@ func (e *Executor) resetGroup(req Request) (string, any, error) {
 	if err != nil {
 		return "", nil, err
 	}
+	var places []string
 	for i, o := range offsets {
-		offsets[i].Offset, err = e.locate(req.Context(), o.Topic, o.Partition, to)
+		offset, isLate, err := e.locate(req.Context(), o.Topic, o.Partition, to)
 		if err != nil {
 			return "", nil, fmt.Errorf("%s/%d: %w", o.Topic, o.Partition, err)
 		}
+		offsets[i].Offset = offset
+		places = append(places, fmt.Sprintf("%s/%d at %d", o.Topic, o.Partition, offset))
+		if isLate {
+			places[i] += " (its end)"
+		}
 	}
-	var places []string
 	for _, o := range offsets {
 		if err := e.setOffset(req.Context(), g, o); err != nil {
 			return "", nil, groupError(g.ID, err)
 		}
-		places = append(places, fmt.Sprintf("%s/%d at %d", o.Topic, o.Partition, o.Offset))
 	}
 	text := fmt.Sprintf("group %q continues with %s", g.ID, strings.Join(places, ", "))
 	if g.State == cluster.DeadGroup {

@@ -70,7 +70,7 @@ func TestPositionsOfAReset(t *testing.T) {
 		"groups readers -> bills/1: committed 3",
 		"groups reset readers -> bills/1 at 0",
 		"groups reset readers bills/1 --to=2 -> with bills/1 at 2",
-		"groups reset readers --to=9 -> bills/0 at 0, bills/1 at 3",
+		"groups reset readers --to=9 -> bills/0 at 0 (its end), bills/1 at 3 (its end)",
 		"groups reset readers --to=2020-01-01T12:00:00.000 -> bills/1 at 1",
 		"groups reset readers --to=2020-01-01T12:00:00-01:00 -> bills/1 at 2",
 		"groups reset readers --to=2020-01-01 -> bills/1 at 0",

@@ -22,8 +22,8 @@ func onPartition(do func(e *Executor, req Request, topic string, partition int32
 func (e *Executor) elect(req Request, topic string, partition int32) (string, any, error) {
 	leader, err := e.cluster.Elect(topic, partition, req.Unclean)
 	if state, _ := e.cluster.Partition(topic, partition); err != nil && !req.Unclean && state.Leader < 0 {
-		err = fmt.Errorf("%w; to let a replica that is not in sync lead, ask for an unclean election, "+
-			"or set unclean.leader.election.enable=true for the topic", err)
+		err = fmt.Errorf("%w (to let a replica that is not in sync lead, ask for an unclean election, "+
+			"or set unclean.leader.election.enable=true for the topic)", err)
 	}
 	if err != nil {
 		return "", nil, err

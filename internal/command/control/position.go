@@ -55,19 +55,20 @@ func parseAge(text string) (time.Duration, error) {
 	return time.Duration(days) * day, err
 }
 
-// locate returns the offset of a position. One outside the log becomes its nearer end.
-func (e *Executor) locate(ctx context.Context, topic string, partition int32, p position) (int64, error) {
+// locate returns the offset of a position. One outside the log becomes its nearer end, and isLate reports whether that is the later one.
+func (e *Executor) locate(ctx context.Context, topic string, partition int32, p position) (offset int64, isLate bool, err error) {
 	if p.offset < 0 {
-		offset, err := e.OffsetAt(ctx, topic, partition, p.timeMs)
+		offset, err = e.OffsetAt(ctx, topic, partition, p.timeMs)
 		if err != nil || offset >= 0 {
-			return offset, err
+			return offset, false, err
 		}
-		return e.OffsetAt(ctx, topic, partition, fetched.Latest)
+		offset, err = e.OffsetAt(ctx, topic, partition, fetched.Latest)
+		return offset, true, err
 	}
 	start, err := e.OffsetAt(ctx, topic, partition, fetched.Earliest)
 	if err != nil {
-		return -1, err
+		return -1, false, err
 	}
 	end, err := e.OffsetAt(ctx, topic, partition, fetched.Latest)
-	return min(max(p.offset, start), end), err
+	return min(max(p.offset, start), end), p.offset > end, err
 }

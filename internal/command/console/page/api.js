@@ -20,6 +20,7 @@ export const reword = error => error
   .replace(/^For is|\bFor$/, words => words.replace('For', 'time'))
   .replace(/Fault\.(\w+)(.*)/g, (_, name, rest) => fieldOf(name) + rest.replace(/, (\w+) or Handle$/, ' or $1').replace(/\b(Error|Delay[A-Z]\w+)\b/g, fieldOf))
   .replace(/\b(Restart|Resume|Crash|PowerOff|Shutdown)\b/g, fieldOf)
+  .replace('faults: connection closed on purpose', 'a fault has closed the connection')
   .replace('AddBroker', 'add')
   .replace('Disk(Disk{})', 'disk')
 

@@ -75,7 +75,7 @@ export const isHarmless = f => f.kind === 'unavailable'
 function finding(f) {
   const open = () => go({ tab: 'Cluster', topic: f.topic, partition: Math.max(0, f.partition) })
   const unlisted = f.count - (f.records?.length ?? 0)
-  const applies = (/** @type {string} */ step) => f.producer?.client_id !== ownClient || !step.includes('your code')
+  const applies = (/** @type {string} */ step) => f.producer?.client_id !== ownClient || !/your code|retr(y|ies)|client library/.test(step)
   return h(`article.finding.${isHarmless(f) ? 'warn' : 'bad'}`, {},
     h('h3', {}, `${count(f.count, 'record')} ${f.kind} `, f.topic && button(nameOf(f), open, { class: 'link' })),
     f.records?.map(r => h('div.cell', { title: preview(r.Value) },
@@ -85,7 +85,8 @@ function finding(f) {
     h('p', {}, f.cause),
     f.producer && h('p', {}, badge(f.producer.client_id), ' ', badge(`acks=${acksOf(f.producer)}`)),
     f.group && h('p', {}, badge(`group ${f.group}`)),
-    f.remedy?.split('\n').filter(applies).map(step => h('p', {}, h('b', {}, step))))
+    f.remedy?.split('\n').filter(applies).map(step => h('p', {}, h('b', {}, step))),
+    f.safe_config && h('details', {}, h('summary', {}, 'The safe config'), h('pre', {}, f.safe_config)))
 }
 
 export function timelineCard() {

@@ -29,9 +29,9 @@ const waiting = new Map()
 
 /**
  * Keeps a command in view until its response has come, and refuses the same command meanwhile. Others may end the wait.
- * @param {Command} command @param {() => Promise<Answers['do']>} send @param {string} [success] replaces the response's text
+ * @param {Command} command @param {() => Promise<Answers['do']>} send
  */
-async function perform(command, send, success) {
+async function perform(command, send) {
   const id = JSON.stringify(command), name = brief([command.verb, ...command.args].join(' '))
   if (waiting.has(id)) throw new Error(`"${name}" is already waiting for the cluster.`)
   const show = () => patch(byId('waiting'), [...waiting.values()].map(line => h('p', {}, line)))
@@ -40,7 +40,7 @@ async function perform(command, send, success) {
   try {
     const { error, text = '' } = await send()
     if (error) throw new Error(reword(error))
-    toast(success ?? brief(text.replaceAll('\n', '; ')))
+    toast(brief(text.replaceAll(':\n', ': ').replaceAll('\n', '; ')))
   } finally {
     waiting.delete(id)
     show()
@@ -70,9 +70,9 @@ export const click = command => perform(command, async () => {
   return response
 })
 
-/** Carries out a click that tests do not repeat. @param {Command} command @param {string} [success] */
-export async function tidy(command, success) {
-  await perform(command, () => carryOut(command), success)
+/** Carries out a click that tests do not repeat. @param {Command} command */
+export async function tidy(command) {
+  await perform(command, () => carryOut(command))
   loops.tab.restart()
 }
 

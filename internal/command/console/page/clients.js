@@ -67,9 +67,11 @@ function lagBadges(group) {
   const all = positions(group), known = all.filter(p => p.lag >= 0), unknown = group.type === 'share' ? 0 : all.length - known.length
   const committed = known.filter(p => p.offset >= 0), others = known.filter(p => p.offset < 0 && p.lag > 0)
   const sum = (/** @type {{lag: number}[]} */ some) => some.reduce((total, p) => total + p.lag, 0)
+  const beyond = committed.filter(p => p.offset > p.high_watermark)
   const showsSum = committed.length > 0 && (unknown === 0 || sum(committed) > 0)
   return [
-    showsSum && badge(`lag ${number(sum(committed))}`, sum(known) > 0 ? 'warn' : 'good'), ' ',
+    showsSum && badge(`lag ${number(sum(committed))}`, sum(known) > 0 || beyond.length > 0 ? 'warn' : 'good'), ' ',
+    beyond.length > 0 && badge(`committed beyond the end of ${count(beyond.length, 'partition')}`, 'warn'), ' ',
     unknown > 0 && badge(`lag unknown in ${count(unknown, 'partition')}`, 'warn'), ' ',
     others.length > 0 && badge(`${count(sum(others), 'record')} in ${count(others.length, 'partition')} without a commit`, 'warn'),
   ]
@@ -89,7 +91,7 @@ function groupCards() {
   }
   return [
     card('Groups', filterField('group', 'a group or its topic', reload), list('group', listed.total, ['Group', 'State', 'Members', 'Lag'], shown.map(group => [
-      button(group.id, () => choose(group), { class: 'link', 'aria-current': group === chosen }), stateBadge(group), group.members.length, lagBadges(group),
+      button(group.id, () => choose(group), { id: `group ${group.id}`, class: 'link', 'aria-current': group === chosen }), stateBadge(group), group.members.length, lagBadges(group),
     ])), Boolean(loops.tab.error) && note('This list may be out of date, because the last request for it has failed.')),
     chosen ? groupCard(chosen) : card(shownGroup, null, note('This group has been deleted, or the list leaves it out. Choose a group, or change the filter.')),
   ]
@@ -134,7 +136,7 @@ function resetOffsets(group) {
     where,
   ], ({ topics, To, at }) => tidy({
     verb: 'groups reset', args: [group.id, ...topics.split(/[\s,]+/).filter(Boolean)], flags: { to: To === 'time' ? timeOf(at).toJSON() : To === 'offset' ? `${+at}` : To },
-  }, `The offsets of ${group.id} are reset.`))
+  }))
 }
 
 export const producersTab = {

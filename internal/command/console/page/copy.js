@@ -59,7 +59,7 @@ const countOf = (findings, name) => findings.filter(f => describe(f) === name).r
 
 /** Runs a test, and says whether it has the findings of the page. @param {Replay} test @param {Finding[]} shown @param {AbortSignal} signal */
 async function rehearse(test, shown, signal) {
-  const steps = test.steps.filter(s => s.verb), wanted = new Map(shown.map(f => [describe(f), f])), problems = [], parts = []
+  const steps = test.steps.filter(s => s.verb && !s.isOff), wanted = new Map(shown.map(f => [describe(f), f])), problems = [], parts = []
   try {
     const runs = await Promise.all(Array.from({ length: rehearsals }, () => api('rehearse', { ...test, steps }, signal)))
     const found = runs.map(findings => findings.map(describe))
@@ -79,7 +79,8 @@ async function rehearse(test, shown, signal) {
   if (problems.length > 0) return h('div.finding.warn', {}, problems.map(text => h('p', {}, text)))
   const failures = new Set(shown.filter(f => !isHarmless(f)).map(describe))
   return h(`p.finding.${parts.length > 0 ? 'warn' : 'good'}`, {}, failures.size > 0 ? `On a new cluster, the test has failed for the ${[...failures].join(' and the ')}.`
-    : `On a new cluster, the test has passed. ${shown.length > 0 ? 'Unavailable records fail no test.' : 'The audit has no findings either.'}`, parts)
+    : `On a new cluster, the test has passed. ${shown.length > 0 ? 'Unavailable records fail no test.' : 'The audit has no findings either.'}`, parts,
+  test.kinds.length === 0 && ' The test writes no record.')
 }
 
 /** Gives the topics that no click has created the configs that they have here. @param {Step[]} steps */

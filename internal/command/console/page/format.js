@@ -100,9 +100,10 @@ export function dateTime(time) {
   return isNaN(+local) ? String(time) : local.toJSON().replace('T', ' ').replace('Z', '')
 }
 
-/** Reads the field of a time, whose year a browser lets grow to six digits. @param {string} text */
+/** Reads the field of a time, whose year a browser pads with zeros, and lets grow to six digits. @param {string} text */
 export function timeOf(text) {
   if (!/^\d{4}-/.test(text)) throw new Error(`${text.replace('T', ' ')} is not a valid time: write a year with four digits.`)
+  if (Date.parse(text) < 0) throw new Error(`${text.replace('T', ' ')} is before 1970, when Kafka's time begins: correct the year.`)
   return new Date(text)
 }
 

@@ -147,7 +147,7 @@ function accident({ verb, args, flags: { nth, request, outage } = {} }) {
 /** @param {Step} step */
 function statements(step) {
   const code = step.verb ? [(calls[step.verb] ?? accident)(step)].flat() : []
-  return [...step.note ? [`// ${step.note}`] : [], ...code]
+  return [...step.note ? [`// ${step.note}`] : [], ...code.map(line => step.isOff ? `// ${line}` : line)]
 }
 
 const variables = {

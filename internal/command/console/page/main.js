@@ -39,7 +39,9 @@ function drawMain() {
   if (allDown(state.nodes)) return patch(byId('main'), h('div', { id: 'Cluster' }, nodesCard(), note('All nodes are down, or no broker responds. Topics and records appear when a broker is back.')))
   const problem = loops.tab.error ? h('p.problem', {}, explain(loops.tab.error)) : null
   const late = loops.tab.isLate && h('p.problem', {}, 'This tab may be out of date: it is waiting for a response of the cluster.')
+  const focused = document.activeElement?.id ?? '' // The focus follows a row that moves in its list.
   patch(byId('main'), h('div', { id: state.tab }, tabs[state.tab].draw(), problem ?? late))
+  if (document.activeElement === document.body) document.getElementById(focused)?.focus({ preventScroll: true })
 }
 
 function drawAside() {

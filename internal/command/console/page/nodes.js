@@ -2,7 +2,7 @@
 
 import { click } from './clicks.js'
 import { badge, button, card, h } from './dom.js'
-import { nameOf, number } from './format.js'
+import { nameOf, number, size } from './format.js'
 import { bootstrap, can, state } from './state.js'
 
 /** @typedef {ClusterNode & {name: string, arg: string}} NamedNode */
@@ -39,6 +39,12 @@ function links(all) {
   return h('svg', { viewBox: `0 0 ${all.length} 1`, preserveAspectRatio: 'none', 'aria-hidden': true }, arcs)
 }
 
+/** @param {[string, number]} field of a disk's JSON */
+function diskFault([name, n]) {
+  const amount = name.endsWith('_ns') ? `${number(n / 1e6)} ms` : name === 'full_after' ? size(n) : number(n)
+  return `${name.replace(/_ns$/, '').replace('_', ' ')} ${amount}`
+}
+
 function inForce() {
   const { cut = [], slow = [], faults = [], brokers } = state.nodes
   const partition = state.picture?.partition
@@ -48,7 +54,7 @@ function inForce() {
     state.picture?.chaos && item('chaos', 'random faults come and go', 'end the chaos', 'chaos', '0'),
     cut.length > 0 && item('cut', cut.map(l => `${l.from} → ${l.to}`).join(', '), 'heal all links', 'heal'),
     slow.map(l => item('slow', `${l.from} → ${l.to}: ${number((l.delay_ns ?? 0) / 1e6)} ms, ${number(100 * (l.loss ?? 0))} % lost`, 'heal all links', 'heal')),
-    brokers.map(b => b.disk && item('disk', `broker ${b.id}: ${Object.keys(b.disk).join(', ').replace(/_ns|_/g, ' ')}`, 'repair the disk', 'disk', `${b.id}`)),
+    brokers.map(b => b.disk && item('disk', `broker ${b.id}: ${Object.entries(b.disk).map(diskFault).join(', ')}`, 'repair the disk', 'disk', `${b.id}`)),
     faults.map(f => item('requests', f.fault, 'fault remove', 'fault remove', `${f.id}`)),
     partition?.held && item('held', `the followers of ${nameOf(partition)} do not copy`, 'release', 'release', nameOf(partition)),
   ]

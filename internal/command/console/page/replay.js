@@ -9,6 +9,8 @@ import { about } from './state.js'
 
 const standInNote = 'This stands in for your producer.'
 const programNote = 'Run your program here: an accident waits for its request.'
+const sentNote = 'Run your program here: it has sent records at this point.'
+const heldNote = 'Add this when your program runs: held followers leave the ISR only after a write.'
 /** @type {Step[]} */
 const afterFault = [
   { verb: 'fault list', args: [], note: 'Without this, a fault that no request meets fails the test.' },
@@ -30,7 +32,9 @@ export function replay(recording, now, audit) {
   const steps = faultsAt(recording.clicks[0])
   clicks.forEach((click, i) => {
     if (i > 0) addAccidents(steps, clicks[i - 1], click, victims, accidents)
-    steps.push(...standIns(dueAt(click, victims), victims), ...waits(clicks[i - 1], click))
+    steps.push(...standIns(dueAt(click, victims), victims))
+    if (!steps.some(mayWrite) && hasGrown(clicks.slice(0, i), click)) steps.push({ verb: '', args: [], note: sentNote })
+    steps.push(...waits(clicks[i - 1], click, steps.some(s => s.verb === 'produce')))
     const step = stepOf(click, numbered)
     if (!step) return
     steps.push(step)
@@ -40,10 +44,22 @@ export function replay(recording, now, audit) {
   if (armed) steps.push({ verb: '', args: [], note: programNote })
   if (accidents.length > 0) steps.push({ verb: 'accident end', args: [] })
   const shown = audit?.findings.filter(f => !isHarmless(f)).map(kindOf) ?? []
-  // To check for findings in a cluster without any record would fail the script. A step without a verb is a place for the user's program.
-  const hasRecords = shown.length > 0 || steps.some(s => s.verb === 'produce' || !s.verb)
+  // To check for findings in a cluster without any record would fail the script.
+  const hasRecords = shown.length > 0 || steps.some(mayWrite)
   const kinds = hasRecords ? [...new Set(['lost', 'duplicated', ...shown])] : []
   return { brokers: recording.brokers, controllers: recording.controllers, kinds, steps: [...missingTopics(recording, steps), ...steps] }
+}
+
+/** A step without a verb is a place for the user's program. @param {Step} step */
+const mayWrite = step => step.verb === 'produce' || !step.verb
+
+/** Whether a partition has a longer log than at all earlier clicks that know it. @param {Click[]} earlier @param {Click} click */
+function hasGrown(earlier, click) {
+  const endsOf = (/** @type {Partition} */ p) => p.logs.map(l => l.log_end).filter(end => end >= 0)
+  return click.partitions.some(p => {
+    const before = earlier.flatMap(c => c.partitions).filter(old => nameOf(old) === nameOf(p)).flatMap(endsOf)
+    return before.length > 0 && Math.max(...endsOf(p)) > Math.max(...before)
+  })
 }
 
 /** Says what a test lacks to behave as the cluster on the page. @param {Finding | undefined} f a finding that it misses @param {Recording} recording */
@@ -125,15 +141,16 @@ function addAccidents(steps, last, next, victims, accidents) {
   }
 }
 
-/** Waits for the in-sync replicas that have changed between two clicks, and for the loss of a leader. @param {Click | undefined} last @param {Click} next @returns {Step[]} */
-function waits(last, next) {
+/** Waits for the in-sync replicas that have changed between two clicks, and for the loss of a leader. @param {Click | undefined} last @param {Click} next @param {boolean} hasWritten @returns {Step[]} */
+function waits(last, next, hasWritten) {
   if (last?.command?.verb === 'chaos') return [] // Its ISRs pass too quickly.
   const timeout = about.setup.kafka_timings ? '60s' : '10s' // In Kafka, a slow follower stays in sync for up to 45 seconds.
   return next.partitions.flatMap(/** @returns {Step | Step[]} */ p => {
     const before = last?.partitions.find(old => nameOf(old) === nameOf(p)) ?? { leader: p.replicas[0], isr: p.replicas }
-    if (p.leader < 0) return before.leader < 0 ? [] : { verb: 'wait leader', args: [nameOf(p)], flags: { none: 'true', timeout }, optional: true }
+    const how = p.held && !hasWritten ? { isOff: true, note: heldNote, optional: true } : { optional: true }
+    if (p.leader < 0) return before.leader < 0 ? [] : { verb: 'wait leader', args: [nameOf(p)], flags: { none: 'true', timeout }, ...how }
     if (!p.isr?.length || `${p.isr.toSorted()}` === `${before.isr?.toSorted()}`) return []
-    return { verb: 'wait isr', args: [nameOf(p), ...p.isr.map(String)], flags: { timeout }, optional: true }
+    return { verb: 'wait isr', args: [nameOf(p), ...p.isr.map(String)], flags: { timeout }, ...how }
   })
 }
 

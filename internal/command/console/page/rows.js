@@ -33,7 +33,7 @@ function row(r, wanted) {
   const briefHeaders = first && h('div.headers', { title: headers.map(x => `${x.Key}: ${preview(x.Value)}`).join('\n') },
     h('span', {}, highlight(first.Key, text), ': ', brief(first.Value)), headers.length > 1 && badge(`+${headers.length - 1}`))
   return [
-    r.Partition, [button(r.Offset, () => inspect(r, wanted), { class: 'link', 'aria-label': `Open offset ${r.Offset}` }), mark(r)], dateTime(r.Timestamp),
+    r.Partition, [button(r.Offset, () => inspect(r, wanted), { id: `record ${r.Partition} ${r.Offset}`, class: 'link', 'aria-label': `Open offset ${r.Offset}` }), mark(r)], dateTime(r.Timestamp),
     h('span', { title: show(r.Key) }, brief(r.Key, key || text)), [brief(r.Value), r.Hit && brief(r.Hit)], briefHeaders,
   ]
 }

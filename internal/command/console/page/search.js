@@ -81,7 +81,7 @@ export function searchResults() {
       h('span', { role: 'status' }, `Searched ${searched}, found ${number(s.found)}.`),
       !done && button(s.phase === 'running' ? 'Stop' : 'Continue', toggle),
       s.previous && pager('Previous page', true, back)),
-    s.offline.length > 0 && h('p.problem', {}, `Partition ${s.offline.join(', ')} has no leader, and is not searched.`),
+    s.offline.length > 0 && h('p.problem', {}, `Partition ${s.offline.join(', ')} had no leader, and was not searched: search again when it has one.`),
     s.found > s.records.length && note(`These are the matches ${number(s.found - s.records.length + 1)} to ${number(s.found)}.`),
     s.records.length > 0 && recordTable(s.records, s),
   ]

@@ -15,11 +15,11 @@ export function shellScript({ brokers, controllers, steps, kinds }, setup) {
     ...set('', setup.configs), ...brokers.flatMap(id => set(`${id}:`, setup.broker_configs[id])), ...set('controller:', setup.controller_configs),
     kinds.length > 0 && `--fail-on=${kinds}`,
   ].filter(Boolean)
-  const body = steps.flatMap(s => [s.note && `# ${s.note}`, s.verb && command(s) + (s.optional ? ' || true' : '')]).filter(Boolean).join('\n')
+  const body = steps.flatMap(s => [s.note && `# ${s.note}`, s.verb && (s.isOff ? '# ' : '') + command(s) + (s.optional ? ' || true' : '')]).filter(Boolean).join('\n')
   let end = 'STEPS'
   while (body.includes(end)) end += '_'
   return `#!/bin/sh
-# Runs on a new cluster. The exit code is 3 if records are ${kinds.join(' or ') || 'lost'}.
+# Runs on a new cluster.${kinds.length > 0 ? ` The exit code is 3 if records are ${kinds.join(' or ')}.` : ''}
 minikafka run ${options.join(' ')} -- sh -e <<'${end}'
 ${body}
 ${end}

@@ -82,7 +82,7 @@ function listCard() {
   const topics = filtered('topic', [...state.topics], ([topic]) => [topic]).sort(([a], [b]) => +isInternal(a) - +isInternal(b))
   return card('Topics', [filterField('topic', 'a part of the name'), button('Create a topic', createTopic)],
     list('topic', state.topics.size, ['Topic', 'Partitions', 'Replicas', 'Offsets', 'Size', 'State'], topics.map(([topic, all]) => [
-      button(topic, () => go({ topic, partition: 0 }), { class: 'link', 'aria-current': topic === state.topic }), number(all.length), all[0].replicas.length,
+      button(topic, () => go({ topic, partition: 0 }), { id: `topic ${topic}`, class: 'link', 'aria-current': topic === state.topic }), number(all.length), all[0].replicas.length,
       countOffsets(all), sizes.has(topic) ? size(sizes.get(topic) ?? 0) : '–', health(all),
     ])))
 }
