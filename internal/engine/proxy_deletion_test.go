@@ -74,3 +74,33 @@ func TestExpectDuringDeletionBehindProxy(t *testing.T) {
 	c.DeleteTopic("orders")
 	p.Audit()
 }
+
+func TestNoteOfADeletionBehindProxyEndsWithItsTest(t *testing.T) {
+	t.Parallel()
+	c := minikafka.Start(t, minikafka.Brokers(3), minikafka.Topic("orders", 1))
+	shared := minikafka.Connect(t, c.Addrs()...)
+	hasNote := func(p *minikafka.Cluster) bool { return strings.Contains(p.Audit().String(), "deleted records of orders") }
+	first := &faketest.T{}
+	p := minikafka.Use(first, shared.Unchecked())
+	client := proxied(t, p)
+	for range 20 { // The proxy may compare the new leader's log in time.
+		check(t, client.ProduceSync(t.Context(), kgo.StringRecord("a book")).FirstErr())
+		leader := c.Leader("orders", 0)
+		leader.Crash()
+		c.DeleteTopic("orders")
+		isNoted := hasNote(p)
+		leader.Restart()
+		if isNoted {
+			break
+		}
+		c.CreateTopic("orders", 1)
+		client = proxied(t, p)
+	}
+	if !hasNote(p) {
+		t.Fatalf("the test of the deletion has no note:\n%v", p.Audit())
+	}
+	first.End()
+	if p := minikafka.Use(t, shared.Unchecked()); hasNote(p) {
+		t.Errorf("a later test has the note:\n%v", p.Audit())
+	}
+}

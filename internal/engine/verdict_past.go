@@ -126,8 +126,8 @@ func (t *Test) End(v Verdict, alone bool) {
 	t.progress = progress{}
 }
 
-// endOfFinishedTests is the time before which all events belong to finished tests, whichever of the open tests asks.
-func (s *Stage) endOfFinishedTests() time.Time {
+// EndOfFinishedTests is the time before which all events belong to finished tests, whichever of the open tests asks.
+func (s *Stage) EndOfFinishedTests() time.Time {
 	s.tests.mu.Lock()
 	defer s.tests.mu.Unlock()
 	ended := s.tests.past.ended

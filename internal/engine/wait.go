@@ -123,7 +123,7 @@ func (s *Stage) WithState(err error) error {
 	ctx, cancel := context.WithTimeout(context.Background(), max(leastToDescribe, wait.waited/10))
 	defer cancel()
 	err = fmt.Errorf("%w; the cluster now:\n%s", err, s.Describe(ctx))
-	if groups := s.laggingGroups(ctx, s.endOfFinishedTests()); groups != "" {
+	if groups := s.laggingGroups(ctx, s.EndOfFinishedTests()); groups != "" {
 		return groupsError{fmt.Errorf("%w%s", err, groups)}
 	}
 	return err
