@@ -4,10 +4,12 @@ import (
 	"fmt"
 	"runtime/debug"
 	"testing"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka"
+	"github.com/minikafka/minikafka/internal/testkit/rawclient"
 )
 
 // A job prepares work of size n on a new cluster, and returns the part to measure.
@@ -29,7 +31,24 @@ func BenchmarkGrowth(b *testing.B) {
 			return crash
 		}},
 		{"connections", 300, connect},
-		{"groups", 100, formGroups},
+		{"groups", 200, formGroups},
+		{"describe groups", 200, func(t testing.TB, c *minikafka.Cluster, n int) func() {
+			formGroups(t, c, n)()
+			return func() { c.Groups() }
+		}},
+		{"audit groups", 200, func(t testing.TB, c *minikafka.Cluster, n int) func() {
+			formGroups(t, c, n)()
+			return func() { c.Audit() }
+		}},
+		{"fail over groups", 200, func(t testing.TB, c *minikafka.Cluster, n int) func() {
+			formGroups(t, c, n)()
+			return func() {
+				c.Broker(0).Crash()
+				c.WaitHealthy()
+			}
+		}},
+		{"crash with unread requests", 1600, crashWithUnreadRequests(false)},
+		{"crash with unread requests after a reconnect", 1600, crashWithUnreadRequests(true)},
 	} {
 		b.Run(g.name, func(b *testing.B) {
 			var small, large []float64
@@ -67,6 +86,35 @@ func crashAndReturn(t testing.TB, c *minikafka.Cluster, n int) func() {
 		c.WaitHealthy()
 		c.Broker(0).Restart()
 		c.WaitHealthy()
+	}
+}
+
+// crashWithUnreadRequests crashes a broker that has yet to read requests with acks=0. Their client may have opened
+// another connection meanwhile.
+func crashWithUnreadRequests(reconnects bool) job {
+	return func(t testing.TB, c *minikafka.Cluster, n int) func() {
+		c.Accept("lost")
+		c.CreateTopic("orders", 1)
+		leader := c.Leader("orders", 0)
+		order := func(acks int16, i int) *kmsg.ProduceRequest {
+			batch := rawclient.NewBatch(fmt.Sprint("order-", i)).At(time.Now().UnixMilli()).Bytes()
+			topic := kmsg.ProduceRequestTopic{Topic: "orders", Partitions: []kmsg.ProduceRequestTopicPartition{{Records: batch}}}
+			return &kmsg.ProduceRequest{Version: 9, Acks: acks, Topics: []kmsg.ProduceRequestTopic{topic}}
+		}
+		held := c.Fault(minikafka.Fault{APIs: []string{"Produce"}, DelayRequest: time.Hour})
+		first := rawclient.New(dialMember(t, leader.Addr(), "", "").conn, "shop")
+		for i := range n {
+			if err := first.Send(order(0, i)); err != nil {
+				t.Fatal(err)
+			}
+		}
+		held.Wait(1)
+		if reconnects {
+			if _, err := rawclient.New(dialMember(t, leader.Addr(), "", "").conn, "shop").Request(order(1, n)); err != nil {
+				t.Fatal(err)
+			}
+		}
+		return leader.Crash
 	}
 }
 

@@ -49,8 +49,11 @@ func (s *Stage) Read(reading *cluster.Reading) ([]cluster.Record, error) {
 		if errors.Is(err, cluster.ErrNoLeader) {
 			continue
 		}
-		if err != nil || len(page) > 0 {
-			return page, s.WithState(err)
+		if err != nil {
+			return nil, s.WithState(err)
+		}
+		if page = r.fill(page, unread); len(page) > 0 {
+			return page, nil
 		}
 	}
 }
@@ -81,6 +84,8 @@ type unread struct {
 	partition int32
 	leader    LeaderLog
 	end       int64
+	// later are the partitions that may follow it on its page.
+	later []int32
 }
 
 // partitions returns the partitions that are read.
@@ -120,25 +125,56 @@ func (r reader) findUnread(ctx context.Context) (*unread, error) {
 	if err != nil {
 		return nil, err
 	}
-	for _, p := range partitions {
-		end, begun := r.Ends[p]
-		if begun && r.Next[p] >= end {
+	for i, p := range partitions {
+		if end, begun := r.Ends[p]; begun && r.Next[p] >= end {
 			continue
 		}
 		leader, err := r.awaitReadable(ctx, p)
 		if err != nil {
 			return nil, err
 		}
-		if !begun {
-			end = r.visibleEnd(leader)
-		}
-		end = min(end, leader.End) // Records may have been lost meanwhile.
-		r.Ends[p] = end
-		if r.Next[p] < end {
-			return &unread{partition: p, leader: leader, end: end}, nil
+		if end := r.reach(p, leader); r.Next[p] < end {
+			return &unread{partition: p, leader: leader, end: end, later: partitions[i+1:]}, nil
 		}
 	}
 	return nil, nil
+}
+
+// reach returns the offset up to which a partition is read. Without Follow, it notes that offset for the next calls.
+func (r reader) reach(partition int32, leader LeaderLog) int64 {
+	if r.Follow {
+		return r.visibleEnd(leader)
+	}
+	end, begun := r.Ends[partition]
+	if !begun {
+		end = r.visibleEnd(leader)
+	}
+	r.Ends[partition] = min(end, leader.End) // Records may have been lost meanwhile.
+	return r.Ends[partition]
+}
+
+// fill adds later partitions to the page of a partition while there is room, because each call looks at all partitions.
+// It never waits, and leaves an error to the next call.
+func (r reader) fill(page []cluster.Record, first *unread) []cluster.Record {
+	ctx, cancel := r.stage.Deadline()
+	defer cancel()
+	bytes := decodedBytes(page)
+	for _, p := range first.later {
+		if bytes >= pageBytes {
+			break
+		}
+		leader, err := r.readable(ctx, p)
+		var more []cluster.Record
+		if err == nil && r.Next[p] < r.reach(p, leader) {
+			more, err = r.readPage(&unread{partition: p, leader: leader, end: r.reach(p, leader)})
+		}
+		if err != nil {
+			break
+		}
+		page = append(page, more...)
+		bytes += decodedBytes(more)
+	}
+	return page
 }
 
 // awaitReadable waits for a leader that shows all that producers were told is committed.
@@ -196,6 +232,7 @@ func (r reader) awaitUnread(ctx context.Context) (*unread, error) {
 func (r reader) mostUnread(ctx context.Context, partitions []int32) (*unread, error) {
 	var most *unread
 	var largestLag int64
+	var lagging []int32
 	for _, p := range partitions {
 		leader, err := r.stage.LeaderLog(ctx, r.Topic, p)
 		if IsFinal(err) {
@@ -207,10 +244,16 @@ func (r reader) mostUnread(ctx context.Context, partitions []int32) (*unread, er
 		r.Next[p] = min(r.Next[p], leader.End) // Records may have been lost.
 		end := r.visibleEnd(leader)
 		lag := end - r.Next[p]
+		if lag > 0 {
+			lagging = append(lagging, p)
+		}
 		if lag > largestLag {
 			largestLag = lag
 			most = &unread{partition: p, leader: leader, end: end}
 		}
+	}
+	if most != nil {
+		most.later = lagging
 	}
 	return most, nil
 }

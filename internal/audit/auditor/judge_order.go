@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"math"
 	"slices"
+	"time"
 
 	"github.com/minikafka/minikafka/internal/audit/basis"
 	"github.com/minikafka/minikafka/server/audit"
@@ -55,18 +56,26 @@ func (l *Ledger) noteLeft(a *attempt) {
 	if a.errorCode != basis.NoResponse || a.producer.Idempotent || a.client.several {
 		return
 	}
-	var next *connection // It may have been opened while the broker held the request.
-	for other := range l.journal.since(a.arrivedAt) {
-		if k := other.conn; other.client == a.client && k.broker == a.conn.broker && k.began.After(a.arrivedAt) {
-			next = k
-		}
-	}
+	next := a.client.firstConnectionAfter(a.conn.broker, a.arrivedAt) // It may have been opened while the broker held the request.
 	switch {
 	case next == nil:
 		a.client.left[a.conn.broker] = a.conn
 	case next.replaces == nil && a.conn.origin() != next:
 		next.replaces = a.conn
 	}
+}
+
+// connectionsKept limits [client.opened].
+const connectionsKept = 64
+
+// firstConnectionAfter returns the first connection to a broker that has begun after some time, or nil.
+func (c *client) firstConnectionAfter(broker int32, at time.Time) *connection {
+	for _, k := range c.opened {
+		if k.broker == broker && k.began.After(at) {
+			return k
+		}
+	}
+	return nil
 }
 
 // origin returns the first of the connections that have replaced each other. The caller holds the ledger's lock.

@@ -31,6 +31,8 @@ type client struct {
 	repeatsUntil time.Time
 	// left has, by broker, the connection with an unanswered request that no other one has replaced yet.
 	left map[int32]*connection
+	// opened are its latest connections, in the order of their first attempts.
+	opened []*connection
 	// several is set if more than one producer has used the client id at a time.
 	several bool
 	routes  map[*partitionLedger]*route
@@ -126,6 +128,7 @@ func (l *Ledger) noteRoute(a *attempt) {
 	c.resendsCalls = libraryOf(a.producer).ResendsCalls
 	if a.conn.client == nil {
 		a.conn.began = a.arrivedAt
+		c.opened = append(c.opened[max(0, len(c.opened)+1-connectionsKept):], a.conn)
 		a.conn.number = l.journal.count
 		a.conn.replaces = c.left[a.conn.broker]
 		delete(c.left, a.conn.broker)

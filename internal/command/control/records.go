@@ -7,7 +7,6 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/minikafka/minikafka/internal/base/lists"
 	"github.com/minikafka/minikafka/server/cluster"
 )
 
@@ -44,7 +43,7 @@ type Found struct {
 	Transaction string `json:",omitempty"`
 }
 
-// Page is a part of the result of records. Its records are of one partition.
+// Page is a part of the result of records.
 type Page struct {
 	Records []Found          `json:"-"` // A response has them as [Response.Packed].
 	Reading *cluster.Reading // for the next request
@@ -133,8 +132,8 @@ func (p *Page) add(records []cluster.Record, filter Filter, limit int) {
 	}
 	for _, r := range records {
 		if limit > 0 && len(p.Records) == limit {
-			p.Reading.Next[r.Partition] = r.Offset
-			return
+			p.Reading.Next[r.Partition] = min(p.Reading.Next[r.Partition], r.Offset)
+			continue
 		}
 		p.Searched++
 		if filter.hasKey(r) && matches(r, wanted) {
@@ -143,14 +142,25 @@ func (p *Page) add(records []cluster.Record, filter Filter, limit int) {
 	}
 }
 
-// mark sets the field Transaction of one partition's records, which are in the order of their offsets.
+// mark sets the field Transaction of some records. Those of a partition follow each other in the order of their offsets.
 func (e *Executor) mark(ctx context.Context, topic string, records []Found) error {
-	if len(records) == 0 {
-		return nil
+	for len(records) > 0 {
+		partition := records[0].Partition
+		var offsets []int64
+		for _, r := range records {
+			if r.Partition != partition {
+				break
+			}
+			offsets = append(offsets, r.Offset)
+		}
+		states, err := e.Uncommitted(ctx, topic, partition, offsets)
+		if err != nil {
+			return err
+		}
+		for i, offset := range offsets {
+			records[i].Transaction = states[offset]
+		}
+		records = records[len(offsets):]
 	}
-	states, err := e.Uncommitted(ctx, topic, records[0].Partition, lists.Map(records, func(r Found) int64 { return r.Offset }))
-	for i := range records {
-		records[i].Transaction = states[records[i].Offset]
-	}
-	return err
+	return nil
 }
