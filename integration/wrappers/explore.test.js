@@ -11,7 +11,7 @@ test('explore finds a loss, one run at a time', () => assert.rejects(explore(asy
   await producer.connect()
   await producer.send({ topic: 'orders', acks: 1, messages: [{ value: 'a book' }] })
   await producer.disconnect()
-}, { topics: ['orders:1'], options: ['--runs=1', '--parallel=2'] }), /Lost: "a book"[^]*--parallel has no effect/))
+}, { topics: ['orders:1'], options: ['--fail-fast', '--parallel=2'] }), /^(?=[^]*Lost: "a book")(?=[^]*--parallel has no effect)(?=[^]*This report is partial)/))
 
 test('--strict and its exceptions', async () => {
   const giveUp = (...options) => explore(async (kafka) => {

@@ -37,6 +37,11 @@ def test_runs_take_turns() -> None:
         minikafka.explore("--runs=1", "--parallel=2", topics=["orders:1"])(sell)()
 
 
+def test_fail_fast_ends_at_the_first_finding() -> None:
+    with pytest.raises(AssertionError, match='(?s)Lost: "a book".*This report is partial'):
+        minikafka.explore("--fail-fast", topics=["orders:1"])(sell)()
+
+
 def test_error_without_faults_is_the_cause() -> None:
     async def broken(kafka: minikafka.Cluster) -> None:
         raise KeyError(kafka)
