@@ -47,7 +47,7 @@ func TestReportCardFindsALoss(t *testing.T) {
 	t.Parallel()
 	p := newPlace(t)
 	file := filepath.Join(p.dir, "card.xml")
-	code, stdout, stderr := p.run("report-card", "--json", "--junit", file, "--kafka-version", "2.8", "--set", "num.partitions=2", "--only", "all-replicas-down",
+	code, stdout, stderr := p.run("report-card", "--json", "--junit", file, "--kafka-version", "2.8", "--set", "num.partitions=2", "--only", "all-brokers-down",
 		"--", p.command().Path, asAdapter, "drops 20")
 	var card reportcard.Card
 	if err := json.Unmarshal([]byte(stdout), &card); err != nil || code != exitFound {
@@ -55,7 +55,7 @@ func TestReportCardFindsALoss(t *testing.T) {
 	}
 	row := card.Rows[0]
 	const replay = "minikafka report-card --kafka-version 2.8 --set num.partitions=2 --only all-brokers-down -- "
-	named := row.Name == "all-replicas-down" && row.Title == "all-brokers-down"
+	named := row.Name == "all-brokers-down" && row.Title == "all-brokers-down"
 	if !named || row.Verdict != "1 lost" || !strings.HasPrefix(row.Cause, "Lost: 20 (orders/2).") || !strings.HasPrefix(row.Replay, replay) {
 		t.Errorf("the row is %+v", row)
 	}

@@ -7,7 +7,6 @@
 package reportcard
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -71,7 +70,7 @@ type Card struct {
 
 // Result is what came of a row.
 type Result struct {
-	// Name never changes, so that programs can look for it. Title is the row's name today, which the card prints.
+	// Name is a value for --only. Title is what the card prints, which for a row is its Name.
 	Name        string  `json:"name"`
 	Title       string  `json:"title"`
 	Description string  `json:"description"`
@@ -138,14 +137,12 @@ func Grade(ctx context.Context, o Options) (*Card, error) {
 
 func choose(only []string) ([]row, error) {
 	for _, name := range only {
-		if !slices.ContainsFunc(rows, func(r row) bool { return r.isCalled(name) }) {
+		if !slices.Contains(Names(), name) {
 			return nil, fmt.Errorf("unknown row %q: choose from %s", name, strings.Join(Names(), ", "))
 		}
 	}
-	return slices.DeleteFunc(slices.Clone(rows), func(r row) bool { return len(only) > 0 && !slices.ContainsFunc(only, r.isCalled) }), nil
+	return slices.DeleteFunc(slices.Clone(rows), func(r row) bool { return len(only) > 0 && !slices.Contains(only, r.name) }), nil
 }
-
-func (w row) isCalled(name string) bool { return name == w.name || name == cmp.Or(w.former, w.name) }
 
 func (c *Card) runRows(ctx context.Context, o Options, chosen []row, client traits) {
 	c.Rows = make([]Result, len(chosen))
@@ -159,7 +156,7 @@ func (c *Card) runRows(ctx context.Context, o Options, chosen []row, client trai
 			defer func() { <-slots }()
 			began := time.Now()
 			result := row.run(ctx, o, client)
-			result.Name = cmp.Or(row.former, row.name)
+			result.Name = row.name
 			result.Title, result.Description = row.name, row.description
 			result.Took = time.Since(began)
 			if result.Outcome == Failed || result.Outcome == Undecided {

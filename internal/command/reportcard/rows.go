@@ -9,8 +9,6 @@ import (
 // row is a row of the report card.
 type row struct {
 	name, description string
-	// former is the name of the row in earlier releases, if that was another. JSON keeps it, and --only accepts it.
-	former string
 	// needs is "" if every client gets the row. With Transactions, the producer sends each record in a transaction.
 	needs Ability
 	// happens breaks the cluster and repairs it, while the client produces and consumes.
@@ -70,7 +68,7 @@ var rows = []row{
 		description: "A broker refuses the records for one partition, while the response for another one is lost.",
 	},
 	{
-		name: "all-brokers-down", former: "all-replicas-down", happens: allDown,
+		name: "all-brokers-down", happens: allDown,
 		description: "All brokers crash, and return after a moment.",
 	},
 	{
@@ -82,7 +80,7 @@ var rows = []row{
 		description: "A second consumer joins the group while the group's coordinator crashes.",
 	},
 	{
-		name: "all-brokers-lose-power", former: "power-cut", happens: powerCut,
+		name: "all-brokers-lose-power", happens: powerCut,
 		description: "All brokers lose power, and with it the records that were not yet synced to disk. " +
 			"The client is not blamed for those, but must deliver all later ones.",
 	},
