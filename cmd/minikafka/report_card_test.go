@@ -21,7 +21,7 @@ func TestReportCard(t *testing.T) {
 		{"none", "new-address,coordinator-crash", 0, "1 ok, 0 failed, 1 not run. Only the producer was graded"},
 		{"none", "transaction-coordinator-crash", exitFailed, "The adapter has no transactions."},
 		{"has acks=1", "coordinator-crash", exitFailed, "The producer has unsafe settings: acks=1, no idempotence."},
-		{"none", "power-cut", 0, "all-brokers-lose-power  ok"},
+		{"none", "all-brokers-lose-power", 0, "all-brokers-lose-power  ok"},
 		{"none", "leader", exitUsage, `unknown row "leader": choose from leader-crash, `},
 		{"does nothing", "pause", exitFailed, `has not printed "0 delivered" for the input line "0 0" (it has exited with 0, and has printed nothing to standard output)`},
 		{"crashes in produce", "pause", exitFailed, "it has exited with 7\nThe last output:\n    no such \\x1b[1mmodule"},

@@ -47,8 +47,8 @@ func TestVerdicts(t *testing.T) {
 		{"pause", "dddddd", "012345", exits(139), "producer crashed, 1.0 s"},
 		{"pause", "dddddd", "012345", func(v *verdict) { v.records[4].contradicted = true }, "1 delivered and failed, 1.0 s"},
 		{"pause", "dddddd", "012345", func(v *verdict) { v.producer.ended = false }, "producer stuck, 1.0 s"},
-		{"power-cut", "dddddd", "2345", excuse(2), "ok, 1.0 s"},
-		{"power-cut", "dddddd", "345", excuse(2), "1 lost, 1.0 s"}, // Record 2 was sent during the outage.
+		{"all-brokers-lose-power", "dddddd", "2345", excuse(2), "ok, 1.0 s"},
+		{"all-brokers-lose-power", "dddddd", "345", excuse(2), "1 lost, 1.0 s"}, // Record 2 was sent during the outage.
 		{"hung-leader", "tddddd", "123450", nil, "ok, 4.0 s"},
 		{"hung-leader", "tddtdd", "1245", func(v *verdict) { v.stalled, v.producer.ended = true, false }, "producer stuck, not recovered"},
 		{"recreated-topic", "ddduuu", "", nil, "ok, not recovered"},
@@ -84,7 +84,7 @@ func TestMoreTimeIsAdvisedOnlyIfTheProducerStillWaits(t *testing.T) {
 
 func TestLaterLossIsNotBlamedOnThePowerCut(t *testing.T) {
 	t.Parallel()
-	v := facts("power-cut", "dddddd", "345")
+	v := facts("all-brokers-lose-power", "dddddd", "345")
 	v.excused = 2
 	v.audit.Findings = []audit.Finding{{Kind: audit.Lost, Count: 2, Cause: "The power failed"}}
 	if cause := v.result().Cause; !strings.Contains(cause, "sent after") {
