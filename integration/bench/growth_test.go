@@ -1,15 +1,19 @@
 package bench
 
 import (
+	"encoding/json"
 	"fmt"
 	"runtime/debug"
+	"slices"
 	"testing"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka"
+	"github.com/minikafka/minikafka/internal/command/control"
 	"github.com/minikafka/minikafka/internal/testkit/rawclient"
+	"github.com/minikafka/minikafka/server/cluster"
 )
 
 // A job prepares work of size n on a new cluster, and returns the part to measure.
@@ -32,21 +36,8 @@ func BenchmarkGrowth(b *testing.B) {
 		}},
 		{"connections", 300, connect},
 		{"groups", 200, formGroups},
-		{"describe groups", 200, func(t testing.TB, c *minikafka.Cluster, n int) func() {
-			formGroups(t, c, n)()
-			return func() { c.Groups() }
-		}},
-		{"audit groups", 200, func(t testing.TB, c *minikafka.Cluster, n int) func() {
-			formGroups(t, c, n)()
-			return func() { c.Audit() }
-		}},
-		{"fail over groups", 200, func(t testing.TB, c *minikafka.Cluster, n int) func() {
-			formGroups(t, c, n)()
-			return func() {
-				c.Broker(0).Crash()
-				c.WaitHealthy()
-			}
-		}},
+		{"list groups", 200, listGroups},
+		{"read partitions", 200, readPartitions},
 		{"crash with unread requests", 1600, crashWithUnreadRequests(false)},
 		{"crash with unread requests after a reconnect", 1600, crashWithUnreadRequests(true)},
 	} {
@@ -115,6 +106,32 @@ func crashWithUnreadRequests(reconnects bool) job {
 			}
 		}
 		return leader.Crash
+	}
+}
+
+// listGroups runs the command groups, while each group has a connection.
+func listGroups(t testing.TB, c *minikafka.Cluster, n int) func() {
+	formGroups(t, c, n)()
+	return func() {
+		if r := control.NewExecutor(c.Unchecked()).Do(control.Request{Verb: "groups"}); r.Error != "" {
+			t.Fatal(r.Error)
+		}
+	}
+}
+
+// readPartitions reads ten records of each partition as the command records does, which sends its positions with each request.
+func readPartitions(t testing.TB, c *minikafka.Cluster, n int) func() {
+	createPartitions(t, c, n)()
+	for p := range int32(n) {
+		c.Produce("many", p, minikafka.Values(slices.Repeat([]string{"a book"}, 10)...)...)
+	}
+	return func() {
+		for page := (control.Page{Reading: &cluster.Reading{}, Searched: 1}); page.Searched > 0; {
+			r := control.NewExecutor(c.Unchecked()).Do(control.Request{Verb: "records", Args: []string{"many"}, Reading: page.Reading})
+			if err := json.Unmarshal(r.Result, &page); err != nil {
+				t.Fatal(r.Error, err)
+			}
+		}
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/minikafka/minikafka/internal/audit/lag"
+	"github.com/minikafka/minikafka/internal/engine"
 	"github.com/minikafka/minikafka/server/cluster"
 )
 
@@ -25,6 +26,18 @@ type partitionLag struct {
 	text string
 }
 
+// groups shows all groups, or one, when the records that are on their way count for their lag.
+func (e *Executor) groups(req Request) (string, any, error) {
+	e.finishReplication()
+	return showing(describeGroup, (*engine.Stage).GroupIDs)(e, req)
+}
+
+func (e *Executor) finishReplication() {
+	if e.stage.Can(engine.SeeInside) { // Otherwise the names of the topics would cost a request.
+		_ = e.stage.FinishReplication(e.cluster.Topics()...) // It fails only for a topic that has just been deleted.
+	}
+}
+
 func describeGroup(c cluster.Cluster, id string) (groupResult, error) {
 	g, err := c.Group(id)
 	return withLag(c, g), err
@@ -35,7 +48,7 @@ func withLag(c cluster.Cluster, g cluster.GroupState) groupResult {
 	for _, o := range positions(g) {
 		p := lag.Partition{Topic: o.Topic, Number: o.Partition, Committed: o.Offset}
 		highWatermark := int64(-1)
-		if s, err := c.Partition(o.Topic, o.Partition); err == nil && s.HighWatermark >= 0 {
+		if s, err := engine.Of(c).PartitionNow(o.Topic, o.Partition); err == nil && s.HighWatermark >= 0 {
 			highWatermark = s.HighWatermark
 			end := max(highWatermark, s.Log(s.Leader).LogEnd)
 			p.Log = &lag.Log{Start: s.LogStart, LastStable: highWatermark, HighWatermark: highWatermark, End: end}

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/minikafka/minikafka/internal/engine"
 	"github.com/minikafka/minikafka/server/cluster"
 )
 
@@ -48,8 +49,10 @@ func (e *Executor) splitGroups(req Request) (string, any, error) {
 		all = append(all, group...)
 	}
 	var err error
+	c, abrupt := e.cluster, engine.Abrupt(e.cluster)
 	for _, l := range links {
-		err = cmp.Or(err, e.cluster.Cut(l[0], l[1]), e.cluster.Cut(l[1], l[0]))
+		err = cmp.Or(err, c.Cut(l[0], l[1]), abrupt.Cut(l[1], l[0]))
+		c = abrupt // Only the first cut waits for what has reached the brokers.
 	}
 	return "split: " + strings.Join(req.Args, " | "), result{Verb: req.Verb, Nodes: names(all...)}, err
 }

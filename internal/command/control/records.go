@@ -82,7 +82,7 @@ func (e *Executor) records(req Request) (string, any, error) {
 func (e *Executor) partitionsOf(where string) (all []cluster.PartitionState) {
 	topic, partitions, _ := e.knownPartitions(where)
 	for _, partition := range partitions {
-		if p, err := e.cluster.Partition(topic, partition); err == nil {
+		if p, err := e.stage.PartitionNow(topic, partition); err == nil {
 			all = append(all, p)
 		}
 	}

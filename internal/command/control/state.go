@@ -72,6 +72,7 @@ func (e *Executor) FirstGroups(ctx context.Context, limit int, chosen string, ma
 	if err != nil {
 		return nil, 0, err
 	}
+	e.finishReplication()
 	first := []groupResult{}
 	for _, id := range ids {
 		if len(first) >= limit && id != chosen {

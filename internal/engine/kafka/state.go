@@ -77,6 +77,11 @@ func (c *Cluster) Partition(topic string, partition int32) (cluster.PartitionSta
 	return c.partitions(ctx, m)[0], nil
 }
 
+// PartitionNow implements [engine.Engine].
+func (c *Cluster) PartitionNow(topic string, partition int32) (cluster.PartitionState, error) {
+	return c.Partition(topic, partition)
+}
+
 // describedPartition returns metadata that has only this partition.
 func (c *Cluster) describedPartition(ctx context.Context, topic string, partition int32) (*kmsg.MetadataResponse, error) {
 	m, err := c.Metadata(ctx, topic)

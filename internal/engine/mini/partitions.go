@@ -13,6 +13,11 @@ import (
 // Partition implements [cluster.Cluster].
 func (c *Cluster) Partition(topic string, partition int32) (cluster.PartitionState, error) {
 	c.finishReplication(election.PartitionRef{Topic: topic, Partition: partition})
+	return c.PartitionNow(topic, partition)
+}
+
+// PartitionNow implements [engine.Engine].
+func (c *Cluster) PartitionNow(topic string, partition int32) (cluster.PartitionState, error) {
 	image := c.metadata()
 	id, p := findIn(image, topic, partition)
 	if p == nil {
