@@ -126,16 +126,16 @@ func timeToLoss(t testing.TB, cmd *exec.Cmd) (took time.Duration, out string) {
 func TestFailfastEndsAtTheFirstFinding(t *testing.T) {
 	t.Parallel()
 	for mistake, failedRun := range map[string]string{
-		acks1: "single/crash-before-replication@2", ignoredError: "close-in-accident/write-refused@2", noFlush: "close-at-once/try-1",
+		acks1: "crash-before-replication@2", ignoredError: "write-refused@2", noFlush: "try-1",
 	} {
 		t.Run(mistake, func(t *testing.T) {
 			t.Parallel()
 			_, out := timeToLoss(t, carelessCommand(t, "franz-go", mistake, "-test.failfast"))
-			if !strings.Contains(out, "--- FAIL: TestCarelessShop/"+failedRun+" ") || !strings.Contains(out, "This report is partial") {
+			if !strings.Contains(out, failedRun+"$'") || !strings.Contains(out, "This report is partial") {
 				t.Errorf("in virtual time:\n%s", out)
 			}
 			// Here the runs overlap, and go test must still let one of them be repeated.
-			_, out = timeToLoss(t, carelessCommand(t, "franz-go", mistake, "-test.failfast", "-real-time"))
+			_, out = timeToLoss(t, carelessCommand(t, "franz-go", mistake, "-test.failfast", "-test.v", "-real-time"))
 			if strings.Contains(out, "/alone ") == (mistake == acks1) || !strings.Contains(out, "This report is partial") {
 				t.Errorf("in real time:\n%s", out)
 			}

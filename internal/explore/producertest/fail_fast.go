@@ -1,12 +1,14 @@
 package producertest
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
 
 	"github.com/minikafka/minikafka/internal/base/lists"
 	"github.com/minikafka/minikafka/internal/explore"
+	"github.com/minikafka/minikafka/internal/explore/workload"
 )
 
 // revealing are the short runs that show the most common mistakes: a missing flush, an ignored error, and too few acks.
@@ -22,36 +24,36 @@ func (x *tester) takeRevealing(jobs []*job) (early, others []*job) {
 	return early, others
 }
 
-// found is the error with which FailFast ends the open runs.
-type found struct{ *job }
+// checkFinding returns [explore.ErrFound] if the open runs must end, now that a run has ended. Code that keeps the client of
+// the first run would fail in each later one, so a finding there counts only when one of them has seen the code connect.
+func (x *tester) checkFinding(j *job) error {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	if j.failsTest() {
+		x.found = cmp.Or(x.found, j)
+	}
+	if x.FailFast && x.found != nil && (j.Workload == workload.First || j.hasConnected) {
+		return explore.ErrFound
+	}
+	return nil
+}
 
-func (f found) Error() string { return "producertest: the run " + f.name() + " has a finding" }
-
-// runUntilFinding is like runAll, but returns [explore.ErrFound] for a finding that ends the test. If other runs may have
-// caused a finding, it repeats that run alone. If the repetition passes, the other runs continue, because they can show
-// that the code shares a client. The finding stays, as it does without FailFast.
+// runUntilFinding is like runAll, but repeats a run alone if other runs may have caused the finding that has ended them.
+// If the repetition passes, they continue, because they can show that the code shares a client. The finding stays, as it
+// does without FailFast.
 func (x *tester) runUntilFinding(ctx context.Context, jobs []*job) error {
 	for {
-		x.isTentative = x.FailFast && x.Parallel > 1 && len(jobs) > 1
 		err := x.runAll(ctx, jobs)
-		f, is := errors.AsType[found](err)
-		if !is {
+		wasAlone := x.Parallel == 1 || len(jobs) == 1
+		if !errors.Is(err, explore.ErrFound) || wasAlone || x.found.ended.OnlyWitnessed().FailsTest() {
 			return err
 		}
-		x.open = nil
-		if !x.isTentative || f.ended.OnlyWitnessed().FailsTest() {
-			return explore.ErrFound
-		}
-		x.isTentative = false
-		alone := *f.job
+		alone := *x.found
 		spec := x.spec(&alone)
 		spec.Variant = "/alone"
-		if err := x.try(ctx, &alone, spec, func() {}); err != nil {
-			return err
-		}
-		if alone.failsTest() {
-			f.state = alone.state
-			return explore.ErrFound
+		x.found, x.open = nil, nil
+		if failed := x.try(ctx, &alone, spec, func() {}); failed != nil || alone.failsTest() {
+			return cmp.Or(failed, err)
 		}
 		jobs = lists.Filter(jobs, func(j *job) bool { return j.ended == nil })
 	}

@@ -141,3 +141,12 @@ func TestEarlySuccessShortensNoOutage(t *testing.T) {
 		}
 	}
 }
+
+func TestFailFastStillNoticesASharedClient(t *testing.T) {
+	t.Parallel()
+	hasClosedClient := func(s *shop) {
+		s.send = func(records []workload.Record) { s.answer(records, kgo.ErrClientClosed) }
+	}
+	r := testShop(t, hasClosedClient, failFast, inRuns("first", safe))
+	mustSay(t, r, "the code connected to the cluster of the first run, but not to that of growing")
+}
