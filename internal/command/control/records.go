@@ -69,7 +69,7 @@ func (e *Executor) records(req Request) (string, any, error) {
 	if err != nil || page.Searched > 0 {
 		return "", page, err
 	}
-	partitions := e.partitionsOf(req.Args[0])
+	partitions := e.partitionsOf(req.Context(), req.Reading)
 	page.Troubles = cluster.Status{Partitions: partitions}.Troubles()
 	if !req.Reading.Follow && !req.Reading.Uncommitted {
 		page.Blocked = e.blocked(req.Context(), req.Reading, partitions)
@@ -77,12 +77,14 @@ func (e *Executor) records(req Request) (string, any, error) {
 	return "", page, nil
 }
 
-// partitionsOf describes the partitions that TOPIC or TOPIC/PARTITION stands for. It leaves out those that it cannot
-// describe, because their reading has succeeded.
-func (e *Executor) partitionsOf(where string) (all []cluster.PartitionState) {
-	topic, partitions, _ := e.knownPartitions(where)
-	for _, partition := range partitions {
-		if p, err := e.stage.PartitionNow(topic, partition); err == nil {
+// partitionsOf describes the partitions of a reading. It leaves out those that it cannot describe, because their reading has succeeded.
+func (e *Executor) partitionsOf(ctx context.Context, r *cluster.Reading) (all []cluster.PartitionState) {
+	count, _ := e.stage.PartitionCount(ctx, r.Topic)
+	for partition := range int32(count) {
+		if len(r.Partitions) > 0 && !slices.Contains(r.Partitions, partition) {
+			continue
+		}
+		if p, err := e.stage.PartitionNow(r.Topic, partition); err == nil {
 			all = append(all, p)
 		}
 	}
