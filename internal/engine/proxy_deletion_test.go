@@ -79,7 +79,9 @@ func TestNoteOfADeletionBehindProxyEndsWithItsTest(t *testing.T) {
 	t.Parallel()
 	c := minikafka.Start(t, minikafka.Brokers(3), minikafka.Topic("orders", 1))
 	shared := minikafka.Connect(t, c.Addrs()...)
-	hasNote := func(p *minikafka.Cluster) bool { return strings.Contains(p.Audit().String(), "deleted records of orders") }
+	hasNote := func(p *minikafka.Cluster) bool {
+		return strings.Contains(p.Audit().String(), "deleted records of orders")
+	}
 	first := &faketest.T{}
 	p := minikafka.Use(first, shared.Unchecked())
 	client := proxied(t, p)

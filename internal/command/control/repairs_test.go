@@ -38,7 +38,7 @@ func TestStatusAsksToHealTheLinksOfARunningBroker(t *testing.T) {
 func TestStatusHasARepairWhileDeadBrokersHaveSessions(t *testing.T) {
 	inVirtualTime(t, []int32{0, 1, 2}, func(t *testing.T, e *Executor) {
 		for _, b := range e.cluster.Brokers() {
-			go b.Crash()
+			go func() { _ = b.Crash() }() // It waits for the failover, until the cluster ends.
 		}
 		for range 60 {
 			time.Sleep(200 * time.Millisecond)
