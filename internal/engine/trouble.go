@@ -59,7 +59,7 @@ func repairOfLeader(p *cluster.PartitionState, o Outage) string {
 	switch {
 	case repair == "":
 		return "wait for the election, or repair the disks and links of its brokers"
-	case o.Controllers != "":
+	case o.Controllers != "", p.Leader >= 0: // No election is possible yet.
 		return repair
 	case len(p.Replicas) == 1:
 		return repair + ", which has its only replica"
