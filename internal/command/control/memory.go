@@ -19,10 +19,11 @@ const (
 var errLargeRequest = fmt.Errorf("%w: pass fewer records at a time, or expect their number with TOPIC=N",
 	limits.TooLarge("the request to the cluster", limits.RequestBytes))
 
-// sizeOf returns what some JSON counts towards the limits. An object counts more than its text, because even {} becomes a struct.
+// sizeOf returns what some JSON counts towards the limits. Tiny objects and elements count more than their text, because
+// even {} becomes a whole struct.
 func sizeOf(text []byte) int {
-	const objectBytes = 24
-	return len(text) + objectBytes*bytes.Count(text, []byte("{"))
+	const objectBytes, elementBytes = 56, 24
+	return max(len(text), objectBytes*bytes.Count(text, []byte("{")), elementBytes*bytes.Count(text, []byte(",")))
 }
 
 // memory limits the size of all requests of a socket together. A request does not announce its size, so two that each had

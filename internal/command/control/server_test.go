@@ -65,6 +65,16 @@ func TestLargeRequestIsRefusedAtItsLimit(t *testing.T) {
 	}
 }
 
+func TestTinyElementsCountMoreThanTheirText(t *testing.T) {
+	t.Parallel()
+	for field, element := range map[string]string{"records": "{}", "args": `""`} {
+		line := fmt.Sprintf(`{"version":%d,"verb":"status",%q:[%s]}`, Version, field, strings.Repeat(element+",", 100)+element)
+		if _, err := decodeRequest(strings.NewReader(line), growTo(4*len(line))); !errors.Is(err, errLargeRequest) {
+			t.Errorf("%s: %v", field, err)
+		}
+	}
+}
+
 func TestOtherVersionsAreRefused(t *testing.T) {
 	t.Parallel()
 	for _, line := range []string{`{"verb":"status"}`, `{"version":1,"verb":"records","packed":true}`, `{"version":99,"verb":"status"}`} {
