@@ -24,7 +24,8 @@ func OfPanic() (stack []string) {
 	frames := runtime.CallersFrames(counters[:runtime.Callers(thisAndItsCaller, counters)])
 	for frame, _ := frames.Next(); frame.PC != 0; frame, _ = frames.Next() {
 		isWorker := strings.Contains(frame.Function, "/explore/workload.(*Run).") || strings.Contains(frame.Function, "/explore/adapter.(*Child).")
-		isCaller := strings.HasPrefix(frame.Function, "github.com/minikafka/minikafka.") || isWorker
+		isService := strings.Contains(frame.Function, "/explore/servicetest.(*run).")
+		isCaller := strings.HasPrefix(frame.Function, "github.com/minikafka/minikafka.") || isWorker || isService
 		isOurs := len(stack) > 0 && isCaller
 		if !isOurs && !strings.HasPrefix(frame.Function, "runtime.") {
 			stack = append(stack, fmt.Sprintf("%s (%s:%d)", path.Base(frame.Function), frame.File, frame.Line))

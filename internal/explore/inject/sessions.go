@@ -7,6 +7,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/minikafka/minikafka/internal/accident"
 	"github.com/minikafka/minikafka/internal/engine"
 	"github.com/minikafka/minikafka/internal/explore/watch"
 	"github.com/minikafka/minikafka/server/cluster"
@@ -24,6 +25,24 @@ func EndSessions(c cluster.Cluster, w *watch.Watch) []cluster.GroupState {
 		}
 	}
 	return groups
+}
+
+// ResetGroup evicts the members of a group, and commits the chosen offsets for it, as an operator can. It reports whether there were any.
+func ResetGroup(c cluster.Cluster, g cluster.GroupState, offsets watch.Offsets, isChosen func(accident.Target) bool) bool {
+	q := &kmsg.OffsetCommitRequest{Version: 8, Group: g.ID, Generation: -1}
+	for p, offset := range offsets {
+		if isChosen(p) {
+			engine.Of(c).Ledger.ResetOffset(g.ID, p.Topic, p.Partition, offset)
+			partitions := []kmsg.OffsetCommitRequestTopicPartition{{Partition: p.Partition, Offset: offset, LeaderEpoch: -1}}
+			q.Topics = append(q.Topics, kmsg.OffsetCommitRequestTopic{Topic: p.Topic, Partitions: partitions})
+		}
+	}
+	if len(q.Topics) == 0 {
+		return false
+	}
+	evict(c, g, memberIDs(g)...)
+	hastenTimeout(c, g.Coordinator, q)
+	return true
 }
 
 // evict removes members from a group, as the end of their sessions would.

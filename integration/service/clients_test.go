@@ -1,4 +1,4 @@
-package restart
+package service
 
 import (
 	"context"
@@ -10,9 +10,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// commitInterval is that of a client that commits by the clock.
-const commitInterval = 300 * time.Millisecond
-
 // A payment is one record of the input, with the calls of its client.
 type payment struct {
 	id string
@@ -22,15 +19,15 @@ type payment struct {
 	sendReceipt func() error
 }
 
-// A client reads the topic payments until ctx ends or handle fails.
+// A client reads the topic payments until ctx ends or handle fails. All have their default timers.
 type client func(ctx context.Context, brokers []string, commitsByClock bool, handle func(payment) error) error
 
 var clients = map[string]client{"franz-go": withFranzGo, "sarama": withSarama, "kafka-go": withKafkaGo}
 
 func withFranzGo(ctx context.Context, brokers []string, commitsByClock bool, handle func(payment) error) error {
-	options := []kgo.Opt{kgo.SeedBrokers(brokers...), kgo.ConsumerGroup("billing"), kgo.ConsumeTopics("payments"), kgo.MetadataMinAge(50 * time.Millisecond)}
+	options := []kgo.Opt{kgo.SeedBrokers(brokers...), kgo.ConsumerGroup("billing"), kgo.ConsumeTopics("payments"), kgo.AlwaysRetryEOF()}
 	if commitsByClock {
-		options = append(options, kgo.AutoCommitMarks(), kgo.AutoCommitInterval(commitInterval))
+		options = append(options, kgo.AutoCommitMarks())
 	} else {
 		options = append(options, kgo.DisableAutoCommit())
 	}
@@ -57,9 +54,9 @@ func withFranzGo(ctx context.Context, brokers []string, commitsByClock bool, han
 }
 
 func withKafkaGo(ctx context.Context, brokers []string, commitsByClock bool, handle func(payment) error) error {
-	config := kafka.ReaderConfig{Brokers: brokers, GroupID: "billing", Topic: "payments", MaxWait: time.Second}
+	config := kafka.ReaderConfig{Brokers: brokers, GroupID: "billing", Topic: "payments"}
 	if commitsByClock {
-		config.CommitInterval = commitInterval
+		config.CommitInterval = time.Second
 	}
 	reader := kafka.NewReader(config)
 	defer reader.Close()
@@ -87,8 +84,6 @@ func withSarama(ctx context.Context, brokers []string, commitsByClock bool, hand
 	config := sarama.NewConfig()
 	config.Consumer.Offsets.Initial = sarama.OffsetOldest
 	config.Consumer.Offsets.AutoCommit.Enable = commitsByClock
-	config.Consumer.Offsets.AutoCommit.Interval = commitInterval
-	config.Consumer.MaxWaitTime = 100 * time.Millisecond
 	config.Producer.RequiredAcks = sarama.WaitForAll
 	config.Producer.Return.Successes = true
 	producer, err := sarama.NewSyncProducer(brokers, config)

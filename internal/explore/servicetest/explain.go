@@ -1,0 +1,208 @@
+package servicetest
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/minikafka/minikafka/internal/audit/advice"
+	"github.com/minikafka/minikafka/internal/base/lists"
+	"github.com/minikafka/minikafka/internal/engine"
+	"github.com/minikafka/minikafka/internal/explore/report"
+	"github.com/minikafka/minikafka/server/audit"
+)
+
+// mostListed is the number of records, writes or calls of a stack that a failure names.
+const mostListed = 3
+
+// failure is the error of a run that fails the test.
+type failure struct{ report.Finding }
+
+func (f failure) Error() string {
+	return strings.TrimSpace(f.String() + "\n\n" + advice.SafeConfigs(f.SafeConfigFor))
+}
+
+func undecided(why, fix string) failure {
+	return failure{report.Finding{Title: "Could not tell: " + why, Fix: fix}}
+}
+
+func (r *run) restless() failure {
+	f := undecided(fmt.Sprintf("the service has not come to rest within %v", r.limit()),
+		"If a write never ceases, as a heartbeat does, put its name or its topic into Ignore. If the work takes that long, raise Timeout.")
+	f.Seen = []string{fmt.Sprint("Check returns: ", r.check())}
+	r.note(func() {
+		f.Seen = append(f.Seen, fmt.Sprint("last writes: ", r.writes[max(0, len(r.writes)-mostListed):]))
+	})
+	return f
+}
+
+// find returns the audit's findings of some kinds, but for those that the test ignores or accepts.
+func (r *run) find(kinds ...audit.Kind) []audit.Finding {
+	owner := engine.Of(r.Cluster).Owner()
+	accepted := append(owner.Accepted(), lists.Map(r.test.Options.Explore.Accept, func(k string) audit.Kind { return audit.Kind(k) })...)
+	return lists.Filter(engine.Unaccepted(owner.Report().Find(kinds...), accepted), func(f audit.Finding) bool { return !r.ignores(f.Topic) })
+}
+
+// gone returns the findings about records that no instance can get any more.
+func (r *run) gone() []audit.Finding { return r.find(audit.Lost, audit.ReadThenLost, audit.Skipped) }
+
+// explain returns the failure of a run that has ended with some problem, or with none.
+func (r *run) explain(problem error) error {
+	if problem == nil {
+		return lossOf("Check passes, but records are gone", r.find(audit.Lost, audit.ReadThenLost, audit.Missing, audit.Extra, audit.BrokenPromise))
+	}
+	f := report.Finding{Title: "Failed: " + strings.ReplaceAll(problem.Error(), "\n", "\n        ")}
+	if loss := lossOf(f.Title, r.gone()); loss != nil {
+		return loss
+	}
+	e := r.gather()
+	f.Seen = slices.Concat(listed("not stored", e.unsent), listed("came again", e.redelivered), listed("not accepted", e.calls), listed("stored twice", e.copies))
+	if r.exit != nil {
+		f.Seen = append(f.Seen, fmt.Sprint("The service ended by itself, and was started again: ", r.exit))
+	}
+	if r.lag != "" {
+		f.Seen = append(f.Seen, r.lag)
+	}
+	if why, fix := r.cause(e); r.ctx.Err() == nil { // Otherwise the experiments have not ended.
+		f.Why, f.Fix = why, fix
+	}
+	if len(e.copies) > 0 {
+		f.Fix += "\nIf Check objects to a second copy in a topic, allow it there, and let the consumers of that topic drop repeats."
+	}
+	return failure{f}
+}
+
+// lossOf returns the failure for some findings of the audit, or nil if there are none.
+func lossOf(title string, found []audit.Finding) error {
+	if len(found) == 0 {
+		return nil
+	}
+	f := found[0]
+	return failure{report.Finding{Title: title, Seen: listed(string(f.Kind), recordsOf(found)), Why: f.Cause, Fix: f.Remedy, SafeConfigFor: f.SafeConfigFor}}
+}
+
+// evidence is what a run has seen up to its wrong result, before any experiment.
+type evidence struct {
+	// unsent are the records whose sends have failed, copies those that the service has stored more than once, and calls
+	// the entries of Input that had to be repeated.
+	unsent, copies, redelivered, calls []string
+	// isEarlyCommit is set if a commit had passed the write before which the service was killed, and that write is still missing.
+	isEarlyCommit bool
+}
+
+func (r *run) gather() (e evidence) {
+	e.redelivered = recordsOf(r.find(audit.Redelivered))
+	if r.hit == nil || !r.hit.isWrapped() { // Otherwise only the dead instance has tried to send them.
+		e.unsent = recordsOf(r.find(audit.Abandoned))
+	}
+	for _, topic := range r.writtenTopics() {
+		records, _ := r.Cluster.Records(topic) // A topic that cannot be read shows no copy.
+		counts := map[string]int{}
+		for _, record := range records {
+			content := fmt.Sprintf("%q %q", record.Key, record.Value)
+			if counts[content]++; counts[content] == 2 {
+				e.copies = append(e.copies, quote(topic, string(record.Value)))
+			}
+		}
+	}
+	for _, i := range slices.Sorted(maps.Keys(r.refusals)) {
+		e.calls = append(e.calls, fmt.Sprintf("Input[%d], which was repeated after: %v", i, r.refusals[i]))
+	}
+	e.isEarlyCommit = r.kind == killBefore && r.hit != nil && len(e.copies) == 0 && r.hasCommitPassed() && r.done(r.hit.kind) < r.first.done(r.hit.kind)
+	return e
+}
+
+// done counts the writes of a kind that were carried out.
+func (h *history) done(kind string) int {
+	return len(lists.Filter(h.writes, func(w *write) bool { return w.kind == kind && !w.ended.IsZero() }))
+}
+
+// hasCommitPassed reports whether a commit was stored between the previous write and the kill. If there is a previous
+// write, a commit during the hold does not count, because it may be a timed one for earlier records.
+func (r *run) hasCommitPassed() bool {
+	return r.hit.kind != commitKind && slices.ContainsFunc(r.writes, func(w *write) bool {
+		if w.kind != commitKind || w.ended.IsZero() || w.ended.After(r.hit.began.Add(r.hold)) {
+			return false
+		}
+		return r.previous == nil || (w.began.After(r.previous.ended) && w.ended.Before(r.hit.began))
+	})
+}
+
+// cause explains a wrong result. The test cannot know which record a write belongs to, so it tries what repairs the result.
+func (r *run) cause(e evidence) (why, fix string) {
+	const commitLater = "Commit a record, or mark it for a timed commit or as sent, only after its writes are done and its sends are acknowledged."
+	beMorePatient := fmt.Sprintf("\nIf the service only pauses for more than %.0f s, raise the option Timeout.", r.patience.Seconds())
+	isRepairedBy := func(change func()) bool {
+		change()
+		r.isExperiment = true
+		return r.serve() == nil
+	}
+	switch {
+	case slices.ContainsFunc(slices.Collect(maps.Values(r.starts)), func(offset int64) bool { return offset > 0 }):
+		return "The service began to read behind the first records.", "Let a group without a commit begin at the oldest offset (auto.offset.reset=earliest)."
+	case !r.hasStruck():
+		return "", "The service or Check is wrong without any fault, or the runs share state." + beMorePatient
+	case r.kind == redelivery:
+		return "", "Recognise a record that comes again: store its id in the transaction of its work, not in memory."
+	case e.isEarlyCommit:
+		return fmt.Sprintf("A record was committed before %v began, and no instance has made up for that write.", r.hit), commitLater
+	case isRepairedBy(func() {}):
+		return "A further restart repaired the result.", "After an error, try again or return from run. Do not let a worker end while the service stays up." + beMorePatient
+	case r.isAccident() && len(e.unsent) > 0:
+		return "The send failed, and no instance repeated it.", "Wait for the result of each send. After an error, send again or stop: do not commit, or mark the record as sent."
+	case r.isAccident() && len(e.copies) > 0:
+		return "", "Make the producer idempotent."
+	case len(r.committedTopics()) > 0 && isRepairedBy(func() { r.rewind(r.committedTopics()...) }):
+		return "Records were committed before their work was done: delivering them again repaired the result.", commitLater
+	case len(r.Input) > 0 && isRepairedBy(func() { r.accepted.Store(0) }):
+		return "Input was accepted and then forgotten: repeating the calls repaired the result.",
+			"Accept a call only when it is stored or acknowledged. Mark a stored record as sent only after its acknowledgement."
+	case len(e.unsent) > 0:
+		return "No instance sent it again, not even when all input came once more.",
+			"If an earlier write makes the input count as done, send also for input that is known, or store the record in that write (an outbox)."
+	}
+	return "Neither a restart nor all input once more repaired the result.",
+		"If one piece of work has several writes, make them one transaction. Store the id of its record or call there, and recognise that id when it comes again."
+}
+
+// when describes the fault of the run.
+func (r *run) when() string {
+	after := ""
+	if r.previous != nil {
+		after = fmt.Sprintf(" after %v,", r.previous)
+	}
+	switch {
+	case !r.hasStruck():
+		return "no fault had happened"
+	case r.kind == redelivery:
+		return "the result was right; then the service was restarted, and got all of " + r.target.Topic + " again"
+	case r.kind == killBefore:
+		return fmt.Sprintf("the service was killed%s before %v", after, r.hit)
+	case r.kind == killAfter:
+		return fmt.Sprintf("the service was killed just after %v", r.hit)
+	case r.kind == deploy:
+		return fmt.Sprintf("the service was deployed: its context ended%s during %v", after, r.hit)
+	}
+	return r.armed.Status().Story
+}
+
+func recordsOf(findings []audit.Finding) (all []string) {
+	for _, f := range findings {
+		for _, record := range f.Records {
+			all = append(all, quote(f.Topic, record.Value))
+		}
+	}
+	slices.Sort(all)
+	return slices.Compact(all)
+}
+
+func quote(topic, value string) string { return fmt.Sprintf("%#.60q in %s", value, topic) }
+
+// listed returns a line for each of the first items.
+func listed(label string, items []string) []string {
+	if len(items) > mostListed {
+		items = append(slices.Clone(items[:mostListed-1]), "further ones")
+	}
+	return lists.Map(items, func(item string) string { return label + ": " + item })
+}

@@ -1,0 +1,261 @@
+package servicetest
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"testing" //nolint:depguard // Each run is a subtest.
+	"time"
+
+	"github.com/minikafka/minikafka/internal/accident"
+	"github.com/minikafka/minikafka/internal/audit/callsite"
+	"github.com/minikafka/minikafka/internal/base/notify"
+	"github.com/minikafka/minikafka/internal/engine"
+	"github.com/minikafka/minikafka/internal/explore/inject"
+	"github.com/minikafka/minikafka/internal/explore/report"
+	"github.com/minikafka/minikafka/internal/explore/watch"
+	"github.com/minikafka/minikafka/server/cluster"
+)
+
+const (
+	// mostExits ends a crash loop.
+	mostExits = 10
+	// backoff is the pause before a call of Input is repeated. Each exit of the service adds as much to the pause before its next start.
+	backoff = 200 * time.Millisecond
+)
+
+// run is one run of the test.
+type run struct {
+	fault
+	pace
+	Service
+	// Cluster is nil until the user's function has returned the service.
+	Cluster cluster.Cluster
+	test    *Test
+	// first is the run without faults, which has ended, or nil in that run itself.
+	first *run
+	// ctx ends when the run is no longer wanted, or when abort gets a failure that ends it at once, such as a panic.
+	ctx     context.Context
+	abort   context.CancelCauseFunc
+	watch   *watch.Watch
+	armed   *accident.Handle
+	current atomic.Pointer[instance]
+	// accepted counts the calls of Input that are done.
+	accepted atomic.Int64
+
+	// Only the goroutine of play changes these.
+	starts     watch.Offsets // where an instance has first read each partition
+	hasBacklog bool          // at the last look, a group had not committed the end of a partition
+	lag        string        // describes the groups at the last wrong result
+	exit       error         // of the last instance that has ended by itself
+	unstaged   error         // why the accident could not happen
+	err        error         // a failure, or why the run was left out
+
+	mu sync.Mutex // guards history
+	history
+}
+
+// instance is one start of the service. Go cannot kill goroutines, so a dead instance still shuts down, but none of its
+// writes begins or reports success.
+type instance struct {
+	ctx    context.Context
+	cancel context.CancelFunc
+	isDead atomic.Bool
+	// busy counts its calls of the user's code, and the writes that are under way.
+	busy atomic.Int64
+	// returned is closed when the service has returned. From then on, err is its error.
+	returned chan struct{}
+	err      error
+}
+
+func (t *Test) newRun(f fault, first *run) *run {
+	r := &run{fault: f, pace: paceOf(t.Options.Explore.Timeout, first), test: t, first: first, watch: watch.New(map[string]bool{})}
+	r.counts, r.committed, r.refusals = map[string]int{}, watch.Offsets{}, map[int]error{}
+	for _, topic := range t.Options.Explore.Ignore {
+		r.watch.Ignore(topic)
+	}
+	return r
+}
+
+func (r *run) ignores(name string) bool { return r.watch.Ignores(name) }
+
+// play is the body of the run's subtest.
+func (r *run) play(ctx context.Context, t *testing.T) {
+	c, service := r.test.Open(t)
+	r.Cluster, r.Service = engine.Abrupt(c), service
+	r.ctx, r.abort = context.WithCancelCause(ctx)
+	defer r.abort(nil)
+	r.err = r.judge()
+	if t.Failed() {
+		r.err = undecided("the test has failed the t of a run", "Let Start, Input and Check return their errors, and create the topics that Check reads.")
+	}
+	if _, isFailure := errors.AsType[failure](r.err); isFailure {
+		t.Fail()
+	} else if r.err != nil {
+		t.Skip("left out: ", r.err)
+	}
+}
+
+// judge returns the failure of the run, or why it has ended without a verdict.
+func (r *run) judge() error {
+	switch {
+	case r.Start == nil || r.Check == nil:
+		return undecided("the Service lacks Start or Check", "Set both.")
+	case r.first == nil && r.check() == nil:
+		return undecided("Check passes before the service has started", "Let Check return an error while any work is missing.")
+	}
+	r.watchRequests()
+	if r.isAccident() {
+		a := accident.Accident{Kind: accident.Kind(r.kind), Target: r.target, Outage: r.test.Options.Explore.Outage, Early: true}
+		if r.armed, r.unstaged = accident.ArmWith(r.Cluster, a, accident.Setup{SparesInput: true}); r.unstaged != nil {
+			return nil
+		}
+	}
+	problem := r.serve()
+	if problem == nil && r.kind == redelivery {
+		r.rewind(r.target.Topic)
+		r.note(func() { r.isStruck = true })
+		problem = r.serve()
+	}
+	if r.armed != nil && r.armed.Happened() {
+		r.unstaged = r.armed.Err()
+	}
+	if r.ctx.Err() != nil {
+		return context.Cause(r.ctx)
+	}
+	return r.explain(problem)
+}
+
+// serve starts one instance after another until one has come to rest, and stops that one too. It returns nil if the result is right.
+func (r *run) serve() error {
+	for exits := 0; r.ctx.Err() == nil; {
+		in := r.start()
+		problem := r.settle(in)
+		hasExited, wasStruck := errors.Is(problem, errInterrupted) && in.ctx.Err() == nil, r.hasStruck()
+		isWrong := problem != nil && !errors.Is(problem, errInterrupted)
+		if isWrong {
+			r.lag = engine.Of(r.Cluster).LaggingGroups()
+		}
+		if isWrong || r.ctx.Err() != nil {
+			in.isDead.Store(true) // Its shutdown must not change the evidence.
+		}
+		r.stop(in)
+		switch {
+		case isWrong:
+			return problem
+		case hasExited:
+			r.exit = cmp.Or(in.err, errors.New("run has returned nil"))
+			if !r.isInAccident() {
+				exits++
+			}
+			if exits == mostExits {
+				r.abort(undecided(fmt.Sprintf("the service has ended by itself %d times: %v", exits, r.exit), "It must work until the context of run ends."))
+			}
+			notify.Sleep(r.ctx, time.Duration(max(1, exits))*backoff)
+		case problem == nil && wasStruck == r.hasStruck(): // Otherwise the fault has hit a write of the shutdown.
+			return r.check() // The shutdown may have finished work that was still queued.
+		}
+	}
+	return errInterrupted
+}
+
+// start starts an instance, and gives it the input that is left.
+func (r *run) start() *instance {
+	in := &instance{returned: make(chan struct{})}
+	in.ctx, in.cancel = context.WithCancel(r.ctx)
+	r.watch.Restart()
+	r.watch.Touch()
+	r.current.Store(in)
+	r.call(in, "the service", func() {
+		defer close(in.returned)
+		var work func(context.Context) error
+		if work, in.err = r.Start(func(name string, do func() error) error { return r.wrapped(in, name, do) }); in.err == nil {
+			r.call(in, "Input", func() { r.feed(in) })
+			in.err = work(in.ctx)
+		}
+		engine.Of(r.Cluster).FinishProducing() // What a process has sent with acks=0 still arrives after its exit.
+		in.isDead.Store(true)
+	})
+	return in
+}
+
+// call calls the user's code on a goroutine of its own. A panic fails the run, unless the instance was killed before.
+func (r *run) call(in *instance, what string, code func()) {
+	in.busy.Add(1)
+	go func() {
+		defer in.busy.Add(-1)
+		defer func() {
+			if value := recover(); value != nil && !in.isDead.Load() {
+				stack := callsite.OfPanic()
+				r.abort(failure{report.Finding{Title: fmt.Sprintf("Panic in %s: %v", what, value), Seen: stack[:min(len(stack), mostListed)]}})
+			}
+		}()
+		code()
+	}()
+}
+
+// feed makes the calls of Input. The response of an instance that has died in the meantime reaches no caller.
+func (r *run) feed(in *instance) {
+	for !r.isFed() && in.ctx.Err() == nil && !in.isDead.Load() {
+		i := int(r.accepted.Load())
+		if err := in.unlessDead(r.Input[i]); err != nil {
+			r.note(func() { r.refusals[i] = err })
+			notify.Sleep(in.ctx, backoff)
+			continue
+		}
+		r.accepted.Add(1)
+		r.watch.Touch()
+	}
+}
+
+func (r *run) isFed() bool { return int(r.accepted.Load()) == len(r.Input) }
+
+// check calls the user's Check. Before the first start, that may panic.
+func (r *run) check() error {
+	var caller instance
+	caller.isDead.Store(r.current.Load() == nil)
+	err := errors.New("the check has not returned")
+	r.call(&caller, "Check", func() { err = r.Check() })
+	if !r.awaitReturn(&caller, "Check", "Let it look once, and not wait.") {
+		return errInterrupted
+	}
+	return err
+}
+
+// stop ends an instance, and waits for its writes. It then ends the connections and sessions that the instance has
+// left behind, as their timeouts would do later.
+func (r *run) stop(in *instance) {
+	in.cancel()
+	r.awaitReturn(in, "the service, a write or a call of Input", "End each loop, also one that repeats a failed write, when the context of run ends.")
+	in.isDead.Store(true)
+	for _, broker := range r.Cluster.Brokers() {
+		_ = broker.CloseClientConnections() // A broker that is down has none.
+	}
+	inject.EndSessions(r.Cluster, r.watch)
+	starts := r.watch.Trace().Starts
+	maps.Copy(starts, r.starts)
+	r.starts = starts
+}
+
+// rewind sends the groups back to where they began in some topics, as if their commits had never arrived. No instance may run.
+func (r *run) rewind(topics ...string) {
+	groups, _ := r.Cluster.Groups() // a closed cluster has none
+	for _, g := range groups {
+		inject.ResetGroup(r.Cluster, g, r.starts, func(p accident.Target) bool {
+			return slices.Contains(topics, p.Topic) && g.Offset(p.Topic, p.Partition) >= 0
+		})
+	}
+}
+
+func (r *run) isInAccident() bool { return r.armed != nil && r.armed.Happened() && !r.armed.Over() }
+
+// hasStruck reports whether the fault of the run has happened.
+func (r *run) hasStruck() (has bool) {
+	r.note(func() { has = r.isStruck })
+	return has || (r.armed != nil && r.armed.Happened())
+}
