@@ -489,6 +489,7 @@ func TestExploreKindsOfPrograms(t *testing.T) {
 		"agent":           {agent + "program agent", 3, "Lost: .*AllISRAcks.*keeps sending"},
 		"slow start":      {input + "--timeout 1s -- sleep 600", 1, "never connected.*is slow to start, raise --timeout.*make it use"},
 		"endless results": {input + "--results yes -- true", 1, "--results has printed more than"},
+		"results that hang": {exploreRows + "--timeout 2s --drive true --results 'sleep 3 # $MINIKAFKA_RUN_DIR' -- sleep 600", 1, "--results has taken"},
 		"too many calls":  {exploreRows + "--drive true --calls 2000000000 -- true", 2, "--calls is 2000000000, but the limit"},
 		"task queue": {
 			exploreRows + "--quiet-for 3s --drive 'program enqueue' --calls 3 --runs 1 --json -- program in-order",

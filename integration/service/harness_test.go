@@ -59,7 +59,7 @@ func exploring(x minikafka.ExploreOptions) []minikafka.Option {
 	return []minikafka.Option{minikafka.Exploring(x)}
 }
 
-func TestVerdicts(t *testing.T) {
+func TestService(t *testing.T) {
 	t.Parallel()
 	impatient := exploring(minikafka.ExploreOptions{Timeout: time.Second})
 	for name, c := range map[string]struct {

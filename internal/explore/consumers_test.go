@@ -236,11 +236,22 @@ var consumerSubjects = map[string]subject{
 		}}.test,
 	},
 	"consumer that is never restarted": {
-		test: books{idempotent: true}.test, options: alsoMoves, passes: true, want: "Kill and restart a service", once: "No accident kills or restarts",
+		test: books{idempotent: true}.test, options: alsoMoves, passes: true, want: "minikafka.TestService", once: "No accident kills or restarts",
 	},
 	"consumer that begins behind its input": {
 		options: ofConsumer(minikafka.ExploreOptions{Timeout: 20 * time.Second}), want: `(?s)could not tell.*books.*fix .*raise the option Timeout`,
 		test: books{options: []kgo.Opt{kgo.ConsumeResetOffset(kgo.NewOffset().AtEnd())}}.test,
+	},
+	"consumer that begins behind its input, and sends nothing": {
+		options: ofConsumer(minikafka.ExploreOptions{Strict: true}), want: `(?s)Lost: .*began at the end of orders.*fix .*ConsumeResetOffset`, never: "flush",
+		test: func(t *testing.T, c *minikafka.Cluster) {
+			inBatches(t, c)
+			c.CreateTopic("bills", 1)
+			ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
+			defer cancel()
+			producer(t, c, kgo.ConsumerGroup("books"), kgo.ConsumeTopics("orders"), kgo.ConsumeResetOffset(kgo.NewOffset().AtEnd())).PollFetches(ctx)
+			c.Sent("bills", orderIDs[0], nil)
+		},
 	},
 	"all repeats fail beside the defaults": {
 		test: careless, want: `Duplicated: `, never: "(allowed)",

@@ -85,5 +85,8 @@ func TestRunsForGroupsAreAnnounced(t *testing.T) {
 		if !hasAccidents || notice.MatchString(beforeAccidents) != want {
 			t.Errorf("%s: want a notice before the first accident: %v, in:\n%s", subject, want, out)
 		}
+		if strings.Contains(beforeAccidents, "a record again from orders, which the test's own clients write. No accident kills") != want {
+			t.Errorf("%s: want a notice that no record comes again: %v, in:\n%s", subject, want, out)
+		}
 	}
 }

@@ -187,9 +187,9 @@ func TestCheckSuccess(t *testing.T) {
 func TestWhoLacksFirstRun(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
-		site                     string
-		end                      End
-		asked, onlySends, missed bool
+		site                               string
+		end                                End
+		asked, onlySends, missed, hasInput bool
 		// line is "" unless the test lacks it.
 		line string
 	}{
@@ -198,6 +198,7 @@ func TestWhoLacksFirstRun(t *testing.T) {
 		"Node":                  {site: "a.test.ts:1", end: Failed, line: "`if (!kafka.firstRun) return`"},
 		"Java":                  {site: "ATest.java:1", end: Failed, line: "`if (!kafka.firstRun()) return;`"},
 		"it has the line":       {end: Failed, asked: true},
+		"it has a retry topic":  {end: Failed, hasInput: true},
 		"it does not read":      {end: TimedOut, onlySends: true},
 		"there was no accident": {end: Failed, missed: true},
 	} {
@@ -205,6 +206,11 @@ func TestWhoLacksFirstRun(t *testing.T) {
 		h.AskedFirstRun = c.asked
 		if !c.onlySends {
 			h.ReadBack = []string{"orders"}
+		}
+		if c.hasInput {
+			var input match.Recorder
+			input.Add(match.Record{Value: "order-1"})
+			h.Sources = map[string]Source{"input": {Records: input.Records(), Foreign: true}}
 		}
 		normal := Learn(h)
 		h.Accident = Accident{Name: "leader-moves", Request: "OffsetCommit", Happened: !c.missed}

@@ -11,6 +11,16 @@ import (
 // A test that reads what it has sent may be checking its producer, or feeding its consumer. No request shows which, so the
 // advice in this file names both. The test decides with FirstRun, Produce or Ignore.
 
+// InputTopics counts the topics from which a test reads records, unless it may only be checking its own sends there.
+func (h *History) InputTopics() (count int) {
+	for topic, source := range h.Sources {
+		if source.Records.Len() > 0 && !slices.Contains(h.ReadBack, topic) {
+			count++
+		}
+	}
+	return count
+}
+
 // isOwnFailure reports whether a test has failed, panicked or hung during an accident, and nothing else has failed its run.
 func (j *judge) isOwnFailure(f Finding) bool {
 	isOwn := f.Kind == FailedCheck || f.Kind == Hung
@@ -24,7 +34,8 @@ func (j *judge) suggestFirstRun(f Finding) Finding {
 	}
 	site := j.rules.Site
 	readBack := j.normal.ReadBack
-	lacksLine := len(readBack) > 0 && !j.normal.AskedFirstRun
+	mayReturnEarly := !j.normal.AskedFirstRun && j.normal.InputTopics() == 0 // The line would end the test of a consumer.
+	lacksLine := len(readBack) > 0 && mayReturnEarly
 	if lacksLine && f.Kind == FailedCheck { // A hang may be caused by a run beside this one.
 		f.Witnessed = true
 	}
@@ -43,6 +54,8 @@ func (j *judge) suggestFirstRun(f Finding) Finding {
 		line := j.addFirstRun("any check or wait that needs each send to succeed")
 		if j.normal.AskedFirstRun {
 			line = advice.Do("If a check or a wait needs each send to succeed, move it after the line with " + callsite.Method(site, "FirstRun") + ".")
+		} else if !mayReturnEarly {
+			line = advice.Do("If a check or a wait needs each send to succeed, run it only if " + callsite.Method(site, "FirstRun") + " is true.")
 		}
 		f.Why = cmp.Or(f.Why, "This accident makes a send fail on purpose, and your code has returned an error")
 		f.Fix = advice.Join(advice.Do(f.Fix), line).In("")

@@ -198,11 +198,11 @@ func redelivery(s Script) error {
 	isSpared := func(group string) bool {
 		return b.Requests["TxnOffsetCommit"] > 0 && !slices.Contains(b.AtLeastOnce, group)
 	}
-	return s.Redeliver(b.inputTopics(), b.Took+inject.SlowResponse, isSpared)
+	return s.Redeliver(b.InputTopics(), b.Took+inject.SlowResponse, isSpared)
 }
 
 func canRedeliver(b *Baseline, p Point) bool {
-	return p.Request == "OffsetFetch" && len(b.AtLeastOnce) > 0 && b.inputTopics() > 0
+	return p.Request == "OffsetFetch" && len(b.AtLeastOnce) > 0 && b.InputTopics() > 0
 }
 
 func untilEvicted(b *Baseline, _ time.Duration) time.Duration { return b.EvictedAfter + time.Second }

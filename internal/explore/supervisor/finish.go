@@ -7,7 +7,9 @@ import (
 	"fmt"
 	"io"
 	"strings"
+	"time"
 
+	"github.com/minikafka/minikafka/internal/audit/advice"
 	"github.com/minikafka/minikafka/internal/base/process"
 	"github.com/minikafka/minikafka/internal/explore/inject"
 	"github.com/minikafka/minikafka/internal/explore/judge"
@@ -19,6 +21,10 @@ import (
 // finish repairs the cluster after the last instance, and judges the run. It fails only if explore cannot tell at all.
 func (s *supervisor) finish(ctx context.Context) (run.Result, remains, error) {
 	took := s.run.Elapsed()
+	if spent := time.Duration(s.results.spent.Load()); s.spec.Faultless() && s.last.End == judge.TimedOut && spent > took/2 {
+		return run.Result{}, remains{}, advice.Add(judge.Undecided("--results has taken %v, and the program %s", spent.Round(time.Second), s.last.How),
+			"Make --results print the results so far, and exit, also while the program runs. It must not wait for a lock that the program holds.")
+	}
 	o, unread, err := s.observeEnd(ctx)
 	if errors.Is(err, judge.ErrUndecided) {
 		return run.Result{}, remains{}, err

@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"iter"
 	"slices"
+	"sync/atomic"
+	"time"
 
 	"github.com/minikafka/minikafka/internal/audit/advice"
 	"github.com/minikafka/minikafka/internal/base/process"
@@ -31,6 +33,8 @@ type results struct {
 	// does without its file or table.
 	before       []byte
 	failedBefore bool
+	// spent is the time of all its calls, as a time.Duration.
+	spent atomic.Int64
 }
 
 // begin fails only if the command exceeds a limit.
@@ -68,6 +72,7 @@ func (r *results) read(ctx context.Context) (out judge.Output, err error) {
 func (r *results) print(ctx context.Context) ([]byte, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
+	defer func(begun time.Time) { r.spent.Add(int64(time.Since(begun))) }(time.Now())
 	stdout := boundedText{full: cancel}
 	var stderr process.Tail
 	err := r.shell.run(ctx, process.Start, process.Command{Line: r.line, Stdout: &stdout, Stderr: &stderr})
