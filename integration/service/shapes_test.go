@@ -113,7 +113,7 @@ func TestOutbox(t *testing.T) {
 
 		"acks=0":         {connect: kafkaGoSender(kafka.RequireNone), want: []string{"lost: `order-00", "kafka.RequireAll"}},
 		"acks=1":         {connect: franzSender(kgo.RequiredAcks(kgo.LeaderAck()), kgo.DisableIdempotentWrite()), want: []string{"lost: `order-00", "kgo.AllISRAcks"}},
-		"marks first":    {connect: franzSender(), marksFirst: true, want: []string{"not stored: `order-00", "mark the record as sent"}},
+		"marks first":    {connect: franzSender(), marksFirst: true, want: []string{"not stored: `order-00", "as sent only after"}},
 		"only in memory": {connect: franzSender(), keepsInMemory: true, want: []string{"accepted and then forgotten"}},
 		"relay ends":     {connect: franzSender(), stopsAtError: true, want: []string{"further restart repaired", "Do not let a worker end"}},
 	} {

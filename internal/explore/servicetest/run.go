@@ -113,7 +113,7 @@ func (r *run) judge() error {
 	if r.isAccident() {
 		a := accident.Accident{Kind: accident.Kind(r.kind), Target: r.target, Outage: r.test.Options.Explore.Outage, Early: true}
 		if r.armed, r.unstaged = accident.ArmWith(r.Cluster, a, accident.Setup{SparesInput: true}); r.unstaged != nil {
-			return nil
+			return nil //nolint:nilerr // It becomes a line "Not tested".
 		}
 	}
 	problem := r.serve()
