@@ -260,7 +260,7 @@ test('advice: a copy has a place for a program whose records were kept', async t
   await ui.act('restart', '[aria-label="broker 0"]')
   await ui.see('.logs th', 'broker 0 leader')
   await ui.act('release', '.verbs')
-  await ui.see('.finding.good')
+  await ui.see('aside', '1 record acknowledged')
   assert.match(await ui.verdict(), /writes no record/)
   await ui.see('.verdict .warn')
   await ui.press('Close')

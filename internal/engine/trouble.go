@@ -78,7 +78,7 @@ func (o Outage) repair(brokers []int32) string {
 		steps = append(steps, "repair the full disk of "+someBrokers(len(full), full))
 	}
 	if cutOff := among(brokers, o.CutOff); len(cutOff) > 0 {
-		steps = append(steps, "heal the links of "+someBrokers(len(cutOff), cutOff))
+		steps = append(steps, "heal the links between the controller and "+someBrokers(len(cutOff), cutOff))
 	}
 	if o.Controllers != "" {
 		returning = append(returning, o.Controllers)

@@ -30,8 +30,8 @@ func TestStatusAsksToRepairAFullDiskFirst(t *testing.T) {
 
 func TestStatusAsksToHealTheLinksOfARunningBroker(t *testing.T) {
 	inVirtualTime(t, []int32{0, 1}, func(t *testing.T, e *Executor) {
-		script(t, e, "crash 1", "isolate 0", "wait leader orders/0 --none=true", "status -> nor read: heal the links of broker 0: ",
-			"restart 1", "status -> nor read: heal the links of broker 0, or elect", "heal", "wait healthy")
+		script(t, e, "crash 1", "isolate 0", "wait leader orders/0 --none=true", "status -> nor read: heal the links between the controller and broker 0: ",
+			"restart 1", "status -> nor read: heal the links between the controller and broker 0, or elect", "heal", "wait healthy")
 	})
 }
 

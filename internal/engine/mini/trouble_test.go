@@ -152,7 +152,7 @@ func TestAdviceForAnIsolatedControllerNamesItsLinks(t *testing.T) {
 		c := minikafka.Start(t, minikafka.Brokers(3), minikafka.Topic("orders", 1))
 		c.Split(c.Controllers()[0])
 		time.Sleep(settled)
-		if trouble := c.Partition("orders", 0).Trouble; !strings.HasSuffix(trouble, ": bring back the links to the controller") {
+		if trouble := c.Partition("orders", 0).Trouble; !strings.Contains(trouble, ": heal the links between the controller and broker ") {
 			t.Errorf("the trouble is %q", trouble)
 		}
 		c.Heal()
