@@ -38,13 +38,13 @@ type leaders struct {
 	refusals   map[string]error       // why the last request for the leaders of a topic, or for their logs, has failed
 	counts     map[log.TopicID]int32  // of partitions
 	partitions map[log.PartitionID]*followed
-	down       map[int32]bool       // brokers that do not answer
-	ended      map[int32]bool       // those that somebody has ended: they may still answer for a moment
-	turn       int                  // counts the times that a broker was asked
-	answeredIn map[int32]int        // the latest turn in which each broker has answered
-	hungUpIn   map[int32]int        // the first turn after each broker has last ended a client's connection, as it does in a crash
-	unsent     bool                 // some records had acks=0
-	unchecked  map[string]time.Time // when topics were deleted before a new leader's log was compared
+	down       map[int32]bool // brokers that do not answer
+	ended      map[int32]bool // those that somebody has ended: they may still answer for a moment
+	turn       int            // counts the times that a broker was asked
+	answeredIn map[int32]int  // the latest turn in which each broker has answered
+	hungUpIn   map[int32]int  // the first turn after each broker has last ended a client's connection, as it does in a crash
+	unsent     bool           // some records had acks=0
+	unchecked  []deletion     // of topics, before a new leader's log was compared
 }
 
 // followed is what is known of a partition.
@@ -83,7 +83,7 @@ func newLeaders(p *Proxy) *leaders {
 	l := &leaders{
 		proxy: p, ledger: auditor.NewLedger(), topics: map[string]log.TopicID{}, counts: map[log.TopicID]int32{},
 		partitions: map[log.PartitionID]*followed{}, down: map[int32]bool{}, ended: map[int32]bool{}, answeredIn: map[int32]int{},
-		refusals: map[string]error{}, hungUpIn: map[int32]int{}, unchecked: map[string]time.Time{},
+		refusals: map[string]error{}, hungUpIn: map[int32]int{},
 	}
 	l.ledger.Outside = true
 	return l
@@ -272,19 +272,25 @@ func (l *leaders) forget(broker int32, topic string) {
 func (l *leaders) drop(id log.TopicID) {
 	for n := range l.counts[id] {
 		f := l.partitions[log.PartitionID{Topic: id, Partition: n}]
-		if f == nil || !f.hasRecords {
+		if f == nil || !f.hasRecords || slices.ContainsFunc(l.unchecked, func(d deletion) bool { return d.id == id }) {
 			continue
 		}
 		newest, _ := l.serves(f, 0)
 		old := f.reigns[f.epoch].leader
 		mayHaveCrashed := l.down[old] || f.served < l.hungUpIn[old]
 		if mayHaveCrashed || newest.leader != old || f.isDoubtful {
-			l.unchecked[f.topic] = time.Now()
+			l.unchecked = append(l.unchecked, deletion{id, f.topic, time.Now()})
 			l.proxy.stage.Warn(fmt.Sprintf("the records of %q were not checked, because %s.\nKeep the topic until the test has ended.", f.topic, deletedEarly))
-			break
 		}
 	}
 	l.counts[id] = 0
+}
+
+// deletion is the time at which the proxy has first noticed that a topic is gone. Stale metadata can show the topic again.
+type deletion struct {
+	id    log.TopicID
+	topic string
+	at    time.Time
 }
 
 const deletedEarly = "the topic was deleted after its leader had changed or failed"
