@@ -54,7 +54,7 @@ func TestTroubleNamesWhatAnElectionNeeds(t *testing.T) {
 		},
 		"the brokers 0, 1 and 2":               {cluster.PartitionState{Leader: -1, Replicas: all}, engine.Outage{Brokers: all}},
 		"broker 0, which has its only replica": {cluster.PartitionState{Leader: -1, Replicas: all[:1]}, engine.Outage{Brokers: all[:1]}},
-		"broker 0": {cluster.PartitionState{Replicas: all, ISR: all[:1], HighWatermark: -1, Logs: running}, engine.Outage{Brokers: all[:1]}},
+		"broker 0":                             {cluster.PartitionState{Replicas: all, ISR: all[:1], HighWatermark: -1, Logs: running}, engine.Outage{Brokers: all[:1]}},
 		"the controller": {
 			cluster.PartitionState{Replicas: all, ISR: all, Logs: running}, engine.Outage{Brokers: all[:1], Controllers: "the controller"},
 		},
