@@ -17,7 +17,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-var days = flag.Int("days", 0, "the days of TestWeek, which needs at least 6; make week sets it")
+var days = flag.Int("days", 0, "the days of TestWeek, which needs at least 6; make simulate-week sets it")
 
 // A day has this much work.
 const (
@@ -32,7 +32,7 @@ type evening struct{ diskMB, memoryMB, threads int }
 // while brokers crash and lose power. Disk, memory and threads must level off.
 func TestWeek(t *testing.T) {
 	if *days < 6 {
-		t.Skip("make week runs this")
+		t.Skip("make simulate-week runs this")
 	}
 	for name, nights := range map[string][]syscall.Signal{"running": nil, "stopped or killed at night": {syscall.SIGINT, syscall.SIGKILL}} {
 		t.Run(name, func(t *testing.T) {

@@ -66,7 +66,7 @@ func TestAuditUnderLoad(t *testing.T) {
 // loadRecords returns the sizes of the load tests, and skips the test if there are none.
 func loadRecords(t *testing.T) (sizes []int) {
 	if *loadSizes == "" {
-		t.Skip("make load runs this test")
+		t.Skip("make audit-load runs this test")
 	}
 	for size := range strings.SplitSeq(*loadSizes, ",") {
 		records, err := strconv.Atoi(size)

@@ -120,7 +120,7 @@ func TestStepsOfTheConsumer(t *testing.T) {
 func TestRecipesForFrameworks(t *testing.T) {
 	t.Parallel()
 	if !*all {
-		t.Skip("make explore runs this")
+		t.Skip("make explore-programs runs this")
 	}
 	bin := buildCommand(t)
 	wantLoss := func(t *testing.T, r *report.Report) {

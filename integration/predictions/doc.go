@@ -1,3 +1,3 @@
 // Package predictions measures how well a strict test predicts what happens to a producer on Apache Kafka.
-// Run it with "make predictions", on an idle machine.
+// Run it with "make strict-vs-kafka", on an idle machine.
 package predictions

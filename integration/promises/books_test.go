@@ -64,7 +64,7 @@ func TestBooksFindAuditBugs(t *testing.T) {
 		if out, err := build.CombinedOutput(); err != nil {
 			t.Fatalf("the audit does not compile with the bugs: %v\n%s", err, out)
 		}
-		t.Skip("takes a few minutes: run make books-bugs")
+		t.Skip("takes a few minutes: run make find-planted-bugs")
 	}
 	program := compile(t, auditBugs, "../audit")
 	for _, b := range auditBugs {

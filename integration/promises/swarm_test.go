@@ -135,7 +135,7 @@ func TestSwarmFindsFormerBugs(t *testing.T) {
 	t.Parallel()
 	if !*swarm {
 		plant(t, formerBugs) // they still fit the source
-		t.Skip("takes a few minutes: run make swarm-bugs")
+		t.Skip("takes a few minutes: run make find-planted-bugs")
 	}
 	program := compile(t, formerBugs, "github.com/minikafka/minikafka/internal/testkit/swarm")
 	for _, name := range slices.Compact(lists.Map(formerBugs, func(b bug) string { return b.name })) {

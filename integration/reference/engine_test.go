@@ -8,7 +8,7 @@ import (
 	"github.com/minikafka/minikafka/integration/reference"
 )
 
-// TestEngine runs two examples of the Go API on Apache Kafka; `make kafka` runs all.
+// TestEngine runs two examples of the Go API on Apache Kafka; `make test-on-kafka` runs all.
 func TestEngine(t *testing.T) {
 	reference.Require(t)
 	home, err := reference.Fetch(t.Context())

@@ -1,3 +1,3 @@
 // Package sent compares the findings of Sent with the books of real producers in chaos: what each send has returned, and
-// what a consumer decodes from the topic. They must agree exactly. "make books" runs many seeds.
+// what a consumer decodes from the topic. They must agree exactly. "make audit-vs-clients" runs many seeds.
 package sent

@@ -105,7 +105,7 @@ func (b builder) build(kinds []string) error {
 		build := exec.Command("go", "build", "-trimpath", "-buildvcs=auto", "-ldflags=-s -w", "-o", b.binary(p))
 		// Without optimization, Go's package syscall does not link for Windows on arm64.
 		if b.quick && p.isForeign() && (p.os != "windows" || p.arch != "arm64") {
-			build.Args = append(build.Args, "-gcflags=all=-N -l -dwarf=false") // as in make systems
+			build.Args = append(build.Args, "-gcflags=all=-N -l -dwarf=false") // as in make cross-compile
 		}
 		build.Args = append(build.Args, "./cmd/minikafka")
 		build.Env = p.environ()

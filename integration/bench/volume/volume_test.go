@@ -16,7 +16,7 @@ import (
 )
 
 var (
-	measure = flag.Bool("measure", false, "run TestVolume; make volume sets it")
+	measure = flag.Bool("measure", false, "run TestVolume; make bench-volume sets it")
 	profile = flag.String("profile", "", "write CPU profiles of the operations whose names contain this text")
 )
 
@@ -35,7 +35,7 @@ var (
 
 func TestVolume(t *testing.T) {
 	if !*measure {
-		t.Skip("make volume runs this")
+		t.Skip("make bench-volume runs this")
 	}
 	for _, scenario := range []struct {
 		name   string

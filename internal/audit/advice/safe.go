@@ -1,6 +1,6 @@
 package advice
 
-// This file has the safe config of each library. After a change, run "make advice", and write docs/LOSSES.md again with
+// This file has the safe config of each library. After a change, run "make safe-configs", and write docs/LOSSES.md again with
 // "go test ./docs -run TestReadme -update". The defects behind the duties are in docs/evidence/FOUND.md.
 
 // safeFranzGo has no delivery timeout, because franz-go up to 1.22.4 counts that from the timestamp of the record. Later

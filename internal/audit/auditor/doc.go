@@ -157,7 +157,7 @@
 // Write a rule about resends as a function in internal/audit/resend that says which client needs it, and add a
 // row to its TestGroup. Evidence that the ledger collects for it gets a row in TestEvidenceForRetries.
 // TestFindingsNeedEvidence checks that it blames no client that no fault has touched.
-// "make books" compares the audit with the reports of real clients. docs/reference/AUDIT.md
+// "make audit-vs-clients" compares the audit with the reports of real clients. docs/reference/AUDIT.md
 // lists the cases that cannot be decided.
 //
 // Any other rule is a method of evidence that adds findings to the report, as in judge_comparison.go. Call it in

@@ -68,7 +68,7 @@ func incomparable(small *audit.Report, repeats map[string]bool) map[kindInTopic]
 }
 
 // comparablePart leaves out the exempt findings, and all reordered records. Those depend on whether a client's timestamps can be
-// trusted, which takes more than the twin's one batch to find out. TestModel and make load check them.
+// trusted, which takes more than the twin's one batch to find out. TestModel and make audit-load check them.
 func comparablePart(r *audit.Report, exempt map[kindInTopic]bool) *audit.Report {
 	rest := *r
 	rest.Findings = slices.DeleteFunc(slices.Clone(r.Findings), func(f audit.Finding) bool {

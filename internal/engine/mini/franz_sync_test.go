@@ -15,7 +15,7 @@ const franzInVirtualTime = false
 // needsNewestFranz skips a test that franz-go's oldest release fails.
 func needsNewestFranz(t *testing.T) {
 	t.Helper()
-	t.Skip("make virtual runs this test with franz-go's newest release")
+	t.Skip("make newest runs this test with franz-go's newest release")
 }
 
 // serverSide has a consumer join its group by the new protocol.

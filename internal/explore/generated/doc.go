@@ -13,6 +13,6 @@
 // without faults.
 //
 // These tests wait for real processes, so they only run with -run, MINIKAFKA_SEED or MINIKAFKA_SEEDS, as in CI.
-// make verdicts runs 300 seeds of each (seeds_test.go). With -save DIRECTORY it keeps the runs with an accident, for
+// make explore-verdicts runs 300 seeds of each (seeds_test.go). With -save DIRECTORY it keeps the runs with an accident, for
 // minikafka explore --judge.
 package generated

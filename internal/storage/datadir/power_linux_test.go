@@ -150,7 +150,7 @@ func watchDisk(t *testing.T, dir string, more func(synced files) bool) {
 
 const (
 	topicEvery = 8
-	maxRecords = 2000 // far more than make damage needs
+	maxRecords = 2000 // far more than make datadir-faults needs
 )
 
 // writeUntilKilled writes records and topics, and a byte to the file acks for each acknowledgement.

@@ -6,5 +6,5 @@
 // them (claims_test.go). If records are lost, the history is played again with the fix (replay_test.go).
 // cases_test.go has rare histories.
 //
-// A seed fixes the steps, but not the order of goroutines, so repeat a failed one with -count. make damage runs 10,000 histories.
+// A seed fixes the steps, but not the order of goroutines, so repeat a failed one with -count. make audit-histories runs 10,000 histories.
 package explanations

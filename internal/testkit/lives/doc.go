@@ -3,5 +3,5 @@
 // After each start, every partition must have a leader and all records that were acknowledged with acks=all.
 //
 // The clusters run in virtual time. A kill is a copy of the directory while all goroutines wait; the tests of
-// internal/storage/datadir cover kills in the middle of a write. make lives runs 2,000 lives.
+// internal/storage/datadir cover kills in the middle of a write. make datadir-faults runs 2,000 lives.
 package lives

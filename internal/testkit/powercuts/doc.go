@@ -5,5 +5,5 @@
 // an oracle looks at the records of each broker, and concludes from the manual which syncs must have ended by
 // then (oracle_test.go). It uses that to check six promises (promises_test.go).
 //
-// A seed fixes the steps, but not the order of goroutines, so repeat a failed one with -count. make damage runs 10,000 histories.
+// A seed fixes the steps, but not the order of goroutines, so repeat a failed one with -count. make datadir-faults runs 10,000 histories.
 package powercuts

@@ -2,5 +2,5 @@
 // leader and no ISR may change, and no client may get an error.
 //
 // By default, only a process is stopped for longer than all short timeouts, which costs no processor time. The other
-// tests disturb their neighbours, so they need the flag -starve: make starved.
+// tests disturb their neighbours, so they need the flag -starve: make starve-cpu.
 package starved

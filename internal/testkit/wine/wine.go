@@ -1,4 +1,4 @@
-// Package wine lets tests know that `make windows` runs them, so that they can leave out what Wine lacks.
+// Package wine lets tests know that `make test-on-wine` runs them, so that they can leave out what Wine lacks.
 package wine
 
 import (
