@@ -18,12 +18,18 @@ var failFastSubjects = map[string]subject{
 	"fast and unsafe": {test: reliable, want: `(?s)Unsafe.*1 run with an accident.*This report is partial`, options: func(o *minikafka.Options) {
 		o.Explore.Strict = true
 	}},
-	"fast and witnessed": {test: besideALongOutage(careless), options: withLongOutages, never: "/alone",
-		want: `(?s)Lost: "order-2".*This report is partial`},
-	"fast and repeated": {test: besideALongOutage(dropsAnOrder), options: withLongOutages,
-		want: `(?s)Lost: "order-9".*This report is partial.*--- FAIL: \S+/alone`},
-	"fast and disturbed": {test: disturbed(reliable), options: inParallel, never: "partial",
-		want: `(?s)2 were fine.*could not tell: records may have been lost .* but not in its repetition`},
+	"fast and witnessed": {
+		test: besideALongOutage(careless), options: withLongOutages, never: "/alone",
+		want: `(?s)Lost: "order-2".*This report is partial`,
+	},
+	"fast and repeated": {
+		test: besideALongOutage(dropsAnOrder), options: withLongOutages,
+		want: `(?s)Lost: "order-9".*This report is partial.*--- FAIL: \S+/alone`,
+	},
+	"fast and disturbed": {
+		test: disturbed(reliable), options: inParallel, never: "partial",
+		want: `(?s)2 were fine.*could not tell: records may have been lost .* but not in its repetition`,
+	},
 }
 
 func withLongOutages(o *minikafka.Options) {

@@ -46,7 +46,7 @@ func TestFailFastEndsAtTheFirstFinding(t *testing.T) {
 		run        string
 		isRepeated bool
 	}{
-		"acks=1":           {withAcks(kgo.LeaderAck()), skip(), "lost", "single/crash-before-replication@2", false},
+		"acks=1":           {both(withAcks(kgo.LeaderAck()), with(kgo.MetadataMinAge(5*time.Second))), skip(), "lost", "single/crash-before-replication@2", false},
 		"an ignored error": {firesAndForgets, skip(), "lost", "close-in-accident/write-refused@2", true},
 		"a missing flush":  {both(firesAndForgets, lacksFlush), skip(), "lost", "close-at-once/try-1", true},
 		"an unsafe topic":  {safe, config("min.insync.replicas", "1"), "unsafe", "", false},
