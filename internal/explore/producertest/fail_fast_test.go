@@ -118,14 +118,15 @@ func TestNoRunWaitsForALostRecord(t *testing.T) {
 		habit habit
 		run   string
 	}{
-		"acks=1":            {withAcks(kgo.LeaderAck()), "single/crash-before-replication@2"},
-		"an id in a header": {both(withAcks(kgo.LeaderAck()), idInHeader), "single/crash-before-replication@2"},
-		"acks=0":            {withAcks(kgo.NoAck()), "single/write-refused@3"},
+		"acks=1":                 {withAcks(kgo.LeaderAck()), "single/crash-before-replication@2"},
+		"an id in a header":      {both(withAcks(kgo.LeaderAck()), idInHeader), "single/crash-before-replication@2"},
+		"a send after the close": {both(firesAndForgets, lacksFlush), "close-at-once/try-1"},
+		"acks=0":                 {withAcks(kgo.NoAck()), "single/write-refused@3"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			r := testShop(t, both(c.habit, with(kgo.RetryBackoffFn(func(int) time.Duration { return time.Millisecond }))), only(c.run))
-			if mustFind(t, r, "lost"); r.Took > 3*time.Second {
+			if mustFind(t, r, "lost"); r.Took > time.Second {
 				t.Errorf("the runs took %v", r.Took)
 			}
 		})

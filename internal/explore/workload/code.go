@@ -66,5 +66,6 @@ func CutOff(c cluster.Cluster) error {
 		return nil, q.Context.Err()
 	}
 	_, err := engine.Of(c).Faults.Trap(faults.Fault{APIs: []string{"Produce"}, Count: faults.Always, Handle: hold}, true)
+	engine.Of(c).CutOffAt.Store(new(time.Now()))
 	return err
 }
