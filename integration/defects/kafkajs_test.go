@@ -67,6 +67,7 @@ func TestKafkajsLosesTheNextRecord(t *testing.T) {
 	for calls, want := range map[string]int64{"0:a 1:b\n0:c 1:d\n": 1, "0:a\n1:b\n0:c\n1:d\n": 0} {
 		c := minikafka.Start(t, minikafka.Brokers(2), minikafka.Config("replica.lag.time.max.ms", "600000"),
 			minikafka.Topic("orders", 2, minikafka.Replicas(0, 0, 1), minikafka.Replicas(1, 1, 0)))
+		c.Accept("lost")
 		in, out := start(t, env, "node", "programs/kafkajs.js", c.Bootstrap())
 		c.Accident(minikafka.CrashBeforeAnswer, "orders", 0)
 		for call := range strings.Lines(calls) {
@@ -87,6 +88,7 @@ func TestKafkajsReusesSequenceNumbers(t *testing.T) {
 	t.Parallel()
 	env := install.Node(t)
 	c := minikafka.Start(t, minikafka.Topic("orders", 2, minikafka.TopicConfig("max.message.bytes", "1000")))
+	c.Accept("lost")
 	in, out := start(t, env, "node", "programs/kafkajs.js", c.Bootstrap())
 	fmt.Fprintf(in, "0:%s 1:a\n", strings.Repeat("x", 2000))
 	out.expect("larger than the max message size")

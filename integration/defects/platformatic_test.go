@@ -138,6 +138,7 @@ func TestPlatformaticNeverRecovers(t *testing.T) {
 func sendAfterPowerCut(t *testing.T, env []string, outcome string, abandoned int64) {
 	t.Parallel()
 	c := minikafka.Start(t, minikafka.Topic("orders", 1), minikafka.Config("log.flush.interval.messages", "2"))
+	c.Accept("lost")
 	in, out := start(t, env, "node", "programs/platformatic.js", c.Bootstrap())
 	for i := range 3 {
 		fmt.Fprintf(in, "0:%d\n", i)

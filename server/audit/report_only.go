@@ -20,8 +20,6 @@ func (r *Report) Only(topics ...string) *Report {
 	only.Warnings = slices.Clone(r.Warnings)
 	only.keepNotesOn(topics)
 	only.Timeline = lists.Filter(r.Timeline, func(e Event) bool { return e.Topic == "" || slices.Contains(topics, e.Topic) })
-	only.Basis.Origins = maps.Clone(r.Basis.Origins)
-	maps.DeleteFunc(only.Basis.Origins, func(key basis.Origin, _ int64) bool { return !slices.Contains(topics, key.Topic) })
 	only.Basis.Totals = r.Basis.Totals.Only(topics)
 	only.Basis.Expected = ofTopics(r.Basis.Expected, topics)
 	only.Basis.Expired = ofTopics(r.Basis.Expired, topics)

@@ -143,7 +143,7 @@ func (l *Ledger) sent(x *Exchange, q *kmsg.ProduceRequest, outcome *Append, erro
 	p.usedAt = l.now
 	p.lastProducer = producer
 	a.setback = a.conn.setbackAt(arrived)
-	a.noTopic = p.unknown || p.deleted
+	a.noTopic = p.unknown || p.deleted || a.wasRefusedForItsTopic()
 	a.staleTopicID = outcome.ID.Topic != log.TopicID{} && outcome.ID.Topic != p.id.Topic
 	a.unjudged = a.stream.full
 	if a.stream.troubled {
@@ -271,6 +271,21 @@ func (l *Ledger) recordFailure(a *attempt) {
 	default:
 		a.failureText += a.whyUnanswered()
 	}
+}
+
+// wasRefusedForItsTopic reports whether a batch with acks=0 has failed because its broker did not know the topic. The ledger
+// can hear of a creation earlier, and of a deletion later. The first request that fails shows which topics the broker has
+// meant, and the others fail because the broker has closed the connection.
+func (a *attempt) wasRefusedForItsTopic() bool {
+	s := a.setback
+	if a.errorCode == 0 || a.injected || s == nil || !isUnknownTopic(s.ErrorCode) {
+		return false
+	}
+	if s.unknownTopics == nil || s.refusedAt.Equal(a.arrivedAt) {
+		s.refusedAt = a.arrivedAt
+		s.unknownTopics = append(s.unknownTopics, a.partition.topic)
+	}
+	return slices.Contains(s.unknownTopics, a.partition.topic)
 }
 
 // wentNowhere reports whether a batch with acks=0 was for a topic or partition that did not exist.

@@ -29,7 +29,7 @@ const (
 	expiryNotesKept = 32
 )
 
-// setback is an [advice.Setback] that has happened. It does not change.
+// setback is an [advice.Setback] that has happened. Only its last two fields change, which no report reads.
 type setback struct {
 	advice.Setback
 	// first and at are the first and the latest time.
@@ -38,6 +38,9 @@ type setback struct {
 	manyBrokers bool
 	// stranger is set if its client had never been admitted, so that nobody knows which topics it wanted.
 	stranger bool
+	// unknownTopics are those that the broker has not found in the request with acks=0 that arrived at refusedAt.
+	unknownTopics []string
+	refusedAt     time.Time
 }
 
 // clientEvidence is what is known of all clients when a report is made.

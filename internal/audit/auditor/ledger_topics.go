@@ -110,8 +110,10 @@ func (l *Ledger) addUnknown(topic string, id log.PartitionID) *partitionLedger {
 }
 
 // missedTopic reports whether an attempt was refused because the broker did not know its partition.
-func (a *attempt) missedTopic() bool {
-	return a.errorCode == kerr.UnknownTopicOrPartition.Code || a.errorCode == kerr.UnknownTopicID.Code
+func (a *attempt) missedTopic() bool { return isUnknownTopic(a.errorCode) }
+
+func isUnknownTopic(errorCode int16) bool {
+	return errorCode == kerr.UnknownTopicOrPartition.Code || errorCode == kerr.UnknownTopicID.Code
 }
 
 // inherit gives a new topic the attempts of the clients that have been waiting for it, so that their retries are recognized.
