@@ -25,31 +25,39 @@ import (
 // A test that waits in t.Parallel is not running, and only a request shows that a test of another process is.
 func (t *Test) owed(r *audit.Report) *audit.Report {
 	defer t.lock()() // Another test must not end between the two steps.
-	owed := t.past.seen.with(t.stage.tests.excused).removeFrom(r)
+	notOwed := t.past.seen.with(t.stage.tests.excused)
 	waiting := sync.OnceValue(func() []int64 { return goroutines.Calling(").Parallel(") }) // Package testing shows that nowhere else.
 	for other := range t.stage.tests.open {
 		mayHaveExited := !other.latestRequest.IsZero() && other.latestRequest.Before(t.began)
-		if other != t && !mayHaveExited {
-			isOwed := func(f audit.Finding) bool { return !other.takesOver(f) || slices.Contains(waiting(), other.goroutine) }
-			owed.Findings = lists.Filter(owed.Findings, isOwed)
+		if other == t || mayHaveExited || len(other.accepted)+len(other.sent) == 0 {
+			continue
+		}
+		if covered := other.ownPart(r, other.takesOver); len(covered.counts) > 0 && !slices.Contains(waiting(), other.goroutine) {
+			notOwed = notOwed.with(covered)
 		}
 	}
-	return owed
+	return notOwed.removeFrom(r)
 }
 
 // takesOver reports whether t answers for a finding in the report of another test. Only t's own report shows which losses
 // its calls of Sent excuse. The caller holds the lock.
 func (t *Test) takesOver(f audit.Finding) bool {
-	isOfPromise := len(f.Basis.Origins) == 0 || f.Basis.Identified > 0
-	isCovered := isAccepted(f, t.accepted) || (f.IsLoss() && t.sent[f.Topic] != nil)
-	return isCovered && !isOfPromise && !t.past.seen.has(f)
+	return f.Basis.Identified == 0 && (isAccepted(f, t.accepted) || (f.IsLoss() && t.sent[f.Topic] != nil))
+}
+
+// ownPart returns the records of the matching findings that have arisen since t began. The caller holds the lock.
+func (t *Test) ownPart(r *audit.Report, matches func(audit.Finding) bool) seen {
+	own := seenOf(lists.Filter(t.past.seen.removeFrom(r).Findings, matches))
+	// An earlier loss with the same cause is in the same finding.
+	maps.DeleteFunc(own.counts, func(origin basis.Origin, n int64) bool { return t.past.seen.counts[origin] >= n })
+	return own
 }
 
 // answer adds to tests.excused at the end of a test. It returns all that the test has answered for: the excused findings,
 // or the whole report if the test has failed. The caller holds the lock.
 func (t *Test) answer(v Verdict) seen {
-	accepted := lists.Filter(t.past.seen.removeFrom(v.Report).Findings, func(f audit.Finding) bool { return isAccepted(f, t.accepted) })
-	excused := seenOf(accepted).with(seen{counts: decidedIn(v.Report)})
+	accepted := t.ownPart(v.Report, func(f audit.Finding) bool { return isAccepted(f, t.accepted) })
+	excused := accepted.with(seen{counts: decidedIn(v.Report)})
 	t.stage.tests.excused = t.stage.tests.excused.with(excused)
 	if v.isDecided || v.Unmet != "" {
 		return seenIn(v.Report)

@@ -43,11 +43,6 @@ func seenIn(r *audit.Report) seen {
 	return seen{counts: r.Basis.Origins, names: seenOf(r.Findings).names}
 }
 
-// has reports whether s has all records of a finding.
-func (s seen) has(f audit.Finding) bool {
-	return len(s.removeFrom(&audit.Report{Findings: []audit.Finding{f}}).Findings) == 0
-}
-
 // with returns the union of s and other.
 func (s seen) with(other seen) seen {
 	return seen{counts: union(s.counts, other.counts), names: union(s.names, other.names)}
