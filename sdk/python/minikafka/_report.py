@@ -3,7 +3,6 @@
 from dataclasses import dataclass, field
 from typing import Literal, TypedDict, get_args
 
-
 __tracebackhide__ = True
 
 FindingKind = Literal[
