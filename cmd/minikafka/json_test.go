@@ -106,21 +106,26 @@ func shape(text string) string {
 	return regexp.MustCompile(`([NS])(,[NS])+`).ReplaceAllString(text, "$1")
 }
 
-// describe shows short results in a table, and the others below it. Of long results with the same fields, it shows the first.
+// describe shows short results in a table, and the others below it. Commands whose results have the same fields share the first example.
 func describe(examples map[string]string) string {
-	var table, rest strings.Builder
-	shownFor := map[string]string{}
+	var results []string
+	lines := map[string][]string{}                                      // by the shape of their result
 	report := regexp.MustCompile(`("(?:story|unmet)": "[^"\\]*\\n).*"`) // Its first line is enough as an example.
 	for _, line := range slices.Sorted(maps.Keys(examples)) {
 		result := report.ReplaceAllString(fold([]byte(examples[line]), "    "), `${1}…"`)
-		switch first, isShown := shownFor[shape(result)]; {
-		case !strings.Contains(result, "\n"):
-			fmt.Fprintf(&table, "| `%s` | `%s` |\n", line, result)
-		case isShown:
-			fmt.Fprintf(&table, "| `%s` | as for `%s`, below |\n", line, first)
-		default:
-			shownFor[shape(result)] = line
-			fmt.Fprintf(&rest, "\n    $ minikafka %s --json\n    %s\n", line, result)
+		fields := shape(result)
+		if lines[fields] == nil {
+			results = append(results, result)
+		}
+		lines[fields] = append(lines[fields], line)
+	}
+	var table, rest strings.Builder
+	for _, result := range results {
+		commands := "`" + strings.Join(lines[shape(result)], "`, `") + "`"
+		if strings.Contains(result, "\n") {
+			fmt.Fprintf(&rest, "\n%s:\n\n    %s\n", commands, result)
+		} else {
+			fmt.Fprintf(&table, "| %s | `%s` |\n", commands, result)
 		}
 	}
 	return "\n| command | with `--json` |\n| --- | --- |\n" + table.String() + rest.String()
