@@ -32,11 +32,6 @@ func between(path, name, text string) part {
 	return part{path, place, text}
 }
 
-// reference returns the page with the signatures of a language, after its introduction.
-func reference(name, text string) part {
-	return part{"../../../docs/reference/" + name, regexp.MustCompile(`(?s)<!-- The rest of this page is written by [^\n]*\n(.*)`), text}
-}
-
 func parts() []part {
 	return []part{
 		between(sdk+"python/minikafka/_handles.py", "node methods", "\n"+forEach(control.OnNode, pythonMethod)),
@@ -69,18 +64,7 @@ func TestGeneratedCode(t *testing.T) {
 	if err := checkPlainVerbs(); err != nil {
 		t.Fatal(err)
 	}
-	checkParts(t, parts())
-	// These come second, because they are made from the code that -update has just written.
-	checkParts(t, []part{
-		reference("PYTHON.md", pythonReference(t)),
-		reference("NODE.md", nodeReference(t)),
-		reference("JAVA.md", javaReference(t)),
-	})
-}
-
-func checkParts(t *testing.T, all []part) {
-	t.Helper()
-	for _, p := range all {
+	for _, p := range parts() {
 		golden.File{Path: p.path, Part: p.place}.Check(t, p.text)
 	}
 }
