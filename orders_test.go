@@ -1,6 +1,6 @@
 package minikafka_test
 
-// README.md shows the first test of this file. docs/GO.md shows the next two, and links to the fourth.
+// README.md shows the first test of this file. docs/GO.md shows the third, and links to the fourth.
 
 import (
 	"context"
