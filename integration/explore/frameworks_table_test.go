@@ -87,8 +87,11 @@ func accidentsWith(all []*report.Run, kind audit.Kind) (accidents []string) {
 // versions looks up the packages of a service in the lists from which they are installed.
 func (s service) versions(t *testing.T) string {
 	lists := slices.Concat(camel, connect, mirror, spark, spring, streams)
-	for _, file := range []string{frameworks, queues, pathway, bytewaxList, "frameworks/package.json", "frameworks/watermill/go.mod", "../install/package.json"} {
+	for _, file := range []string{frameworks, queues, pathway, "frameworks/package.json", "frameworks/watermill/go.mod", "../install/package.json"} {
 		lists = append(lists, readFile(t, file))
+	}
+	if strings.HasPrefix(s.packages, "bytewax") { // It has its own release of the client.
+		lists = []string{readFile(t, bytewaxList)}
 	}
 	var found []string
 	for name := range strings.FieldsSeq(s.packages) {
