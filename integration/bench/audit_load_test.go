@@ -85,6 +85,9 @@ func runLoad(t *testing.T, start func(*testing.T, *load) sender, s safety, recor
 		minikafka.Brokers(3), minikafka.Topic(loadTopic, loadPartitions), minikafka.Config("min.insync.replicas", "2"),
 		func(o *cluster.Options) { o.NoAudit = !audited },
 	)}
+	if s == acksOne {
+		l.Accept("lost") // A crash under steady traffic can lose records, which are compared with the audit.
+	}
 	send := start(t, l)
 	round := records / loadCrashes
 	for i := range loadCrashes {
