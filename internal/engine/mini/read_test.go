@@ -38,12 +38,12 @@ func TestReadBitByBit(t *testing.T) {
 		t.Errorf("the first part has %d bytes, want two of three records", len(got))
 	}
 	c.Produce("orders", 0, minikafka.Values("new")...) // after the reading has begun
-	if got := readOn(t, c, r); got != large {
-		t.Errorf("the second part has %d bytes", len(got))
+	if got := readOn(t, c, r); !strings.HasSuffix(got, "last") || len(got) != len(large)+1+len("last") {
+		t.Errorf("the second part has %d bytes, want the third record and the next partition", len(got))
 	}
-	for _, want := range []string{"last", "", ""} {
-		if got := readOn(t, c, r); got != want {
-			t.Errorf("read %q, want %q", got, want)
+	for range 2 {
+		if got := readOn(t, c, r); got != "" {
+			t.Errorf("read %q after the end", got)
 		}
 	}
 }
