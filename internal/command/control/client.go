@@ -100,7 +100,7 @@ type requestWriter struct{ conn io.Writer }
 
 // Write implements [io.Writer].
 func (w requestWriter) Write(request []byte) (int, error) {
-	if sizeOf(request) > limits.RequestBytes {
+	if len(request) > limits.RequestBytes {
 		return 0, errLargeRequest
 	}
 	return w.conn.Write(request)

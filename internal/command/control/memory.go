@@ -1,8 +1,13 @@
 package control
 
 import (
-	"bytes"
+	"cmp"
+	"encoding/json"
+	"encoding/json/jsontext"
+	jsonv2 "encoding/json/v2"
+	"errors"
 	"fmt"
+	"reflect"
 	"runtime"
 
 	"github.com/minikafka/minikafka/internal/base/limits"
@@ -19,11 +24,23 @@ const (
 var errLargeRequest = fmt.Errorf("%w: pass fewer records at a time, or expect their number with TOPIC=N",
 	limits.TooLarge("the request to the cluster", limits.RequestBytes))
 
-// sizeOf returns what some JSON counts towards the limits. Tiny objects and elements count more than their text, because
-// even {} becomes a whole struct.
-func sizeOf(text []byte) int {
-	const objectBytes, elementBytes = 56, 24
-	return max(len(text), objectBytes*bytes.Count(text, []byte("{")), elementBytes*bytes.Count(text, []byte(",")))
+// countValues makes a decoder call grow for each value, because even {} or null becomes a whole struct.
+func countValues(grow func(bytes int) error) jsonv2.Options {
+	count := jsonv2.UnmarshalFromFunc(func(_ *jsontext.Decoder, value any) error {
+		return cmp.Or(grow(int(reflect.TypeOf(value).Elem().Size())), errors.ErrUnsupported) // which leaves the value to the decoder
+	})
+	return jsonv2.JoinOptions(jsonv2.WithUnmarshalers(count), json.ReportErrorsWithLegacySemantics(false)) // The first error must end it.
+}
+
+// makeRoom calls grow for packed records, and returns their number. They count less than their size, because their slice never grows.
+func makeRoom(packed []byte, grow func(bytes int) error) (count int, err error) {
+	const recordBytes, headerBytes = 40, 16
+	headers := 0
+	err = Unpack(packed, func(r Found) {
+		count++
+		headers += len(r.Headers)
+	})
+	return count, cmp.Or(err, grow(count*recordBytes+headers*headerBytes))
 }
 
 // memory limits the size of all requests of a socket together. A request does not announce its size, so two that each had

@@ -67,9 +67,9 @@ func TestLargeRequestIsRefusedAtItsLimit(t *testing.T) {
 
 func TestTinyElementsCountMoreThanTheirText(t *testing.T) {
 	t.Parallel()
-	for field, element := range map[string]string{"records": "{}", "args": `""`} {
-		line := fmt.Sprintf(`{"version":%d,"verb":"status",%q:[%s]}`, Version, field, strings.Repeat(element+",", 100)+element)
-		if _, err := decodeRequest(strings.NewReader(line), growTo(4*len(line))); !errors.Is(err, errLargeRequest) {
+	for field, element := range map[string]string{"records": "{}", "args": `""`, "expected": "null", "sent": "null"} {
+		line := fmt.Sprintf(`{"version":%d,"verb":"status",%q:[%s]}`, Version, field, strings.Repeat(element+",", 1000)+element)
+		if _, err := decodeRequest(strings.NewReader(line), growTo(6*len(line))); !errors.Is(err, errLargeRequest) {
 			t.Errorf("%s: %v", field, err)
 		}
 	}
