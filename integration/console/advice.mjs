@@ -276,3 +276,11 @@ test('advice: a full disk shows its size', async t => {
   const { ui } = await begin(t, orders, ['disk 2 full-after=2000'])
   await ui.see('.in-force', /broker 2: full after 2\skB/)
 })
+
+test('advice: the hint about acks=1 leaves a complete audit green', async t => {
+  const { cluster, ui, shell } = await begin(t, orders)
+  await cluster.send(1, [{ value: 'a book' }])
+  await shell('crash orders/0')
+  await ui.see('aside .note', 'does not test acks=1')
+  await ui.see('.finding.good')
+})

@@ -199,6 +199,7 @@ func (v views) audit(context.Context, struct{}) (object, error) {
 	return object{
 		"findings": append([]finding{}, lists.Map(head(findings, maxFindings), findingOf)...), "more": max(0, len(findings)-maxFindings),
 		"redelivered": r.Count(audit.Redelivered), "acknowledged": r.Acknowledged, "limits": r.Limits,
-		"from": r.From, "to": r.To, "took_ms": time.Since(began).Milliseconds(),
+		"is_partial": len(r.Basis.Notes) > 0, // Other limits are only hints.
+		"from":       r.From, "to": r.To, "took_ms": time.Since(began).Milliseconds(),
 	}, nil
 }

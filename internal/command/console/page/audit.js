@@ -46,13 +46,13 @@ export function doubt() {
 }
 
 /** What the audit says beside its findings. Only a current and complete one is green. @param {Audit} audit */
-function verdict({ findings, limits, to }) {
+function verdict({ findings, is_partial, to }) {
   const reason = doubt()
   if (reason) return h('p.finding.warn', {}, `${reason} The last one, at ${toTheSecond(to)}, found ${findings.length === 0 ? 'nothing.' : 'this:'}`)
   if (!findings.every(isHarmless)) return null
   const leaderless = [...state.topics.values()].flat().find(lacksLeader)
   if (leaderless && findings.length === 0) return h('p.finding.warn', {}, `No findings, but ${nameOf(leaderless)} has no leader.`)
-  if (limits?.length) return h('p.finding.warn', {}, findings.length === 0 ? 'No findings, but not everything was judged.' : 'Not everything was judged.')
+  if (is_partial) return h('p.finding.warn', {}, findings.length === 0 ? 'No findings, but not everything was judged.' : 'Not everything was judged.')
   return h('p.finding.good', {}, 'Nothing lost, duplicated or reordered.')
 }
 
