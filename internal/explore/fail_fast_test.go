@@ -1,10 +1,14 @@
 package explore_test
 
 import (
+	"os"
 	"regexp"
 	"strings"
+	"sync"
 	"testing"
 	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/minikafka/minikafka"
 )
@@ -67,5 +71,41 @@ func TestFailfast(t *testing.T) {
 				t.Errorf("passed: %v; want %v, %s and no %q in:\n%s", passed, s.passes, s.want, s.never, out)
 			}
 		})
+	}
+}
+
+// TestBesideAFailure lets another test fail during the first run of a correct one.
+func TestBesideAFailure(t *testing.T) {
+	kind := os.Getenv(subjectEnv)
+	if kind == "" {
+		t.Skip("another test runs this one in a process of its own")
+	}
+	failOther := sync.OnceFunc(func() { t.Run("other", (*testing.T).Fail) })
+	t.Run("correct", func(t *testing.T) {
+		if kind == "Explore" {
+			minikafka.Explore(t, func(t *testing.T, c *minikafka.Cluster) {
+				failOther()
+				reliable(t, c)
+			}, minikafka.Topic("orders", 1))
+			return
+		}
+		minikafka.TestProducer(t, "orders", func(c *minikafka.Cluster) (minikafka.Producer, error) {
+			failOther()
+			client := producer(t, c)
+			send := func(m minikafka.Message) {
+				m.Done(client.ProduceSync(t.Context(), &kgo.Record{Topic: "orders", Value: []byte(m.ID)}).FirstErr())
+			}
+			return minikafka.Producer{Send: send, Close: func() error { client.Close(); return nil }}, nil
+		})
+	})
+}
+
+func TestFailureOfAnotherTestLeavesNoVerdict(t *testing.T) {
+	t.Parallel()
+	for _, kind := range []string{"Explore", "TestProducer"} {
+		out, _ := goTest(t, kind, "^TestBesideAFailure$", "-test.failfast")
+		if !strings.Contains(out, "--- SKIP: TestBesideAFailure/correct (") || strings.Contains(out, "PASS, after") {
+			t.Errorf("%s:\n%s", kind, out)
+		}
 	}
 }
