@@ -45,7 +45,7 @@ func (x *tester) runUntilFinding(ctx context.Context, jobs []*job) error {
 	for {
 		err := x.runAll(ctx, jobs)
 		wasAlone := x.Parallel == 1 || len(jobs) == 1
-		if !errors.Is(err, explore.ErrFound) || wasAlone || x.found.ended.OnlyWitnessed().FailsTest() {
+		if !errors.Is(err, explore.ErrFound) || wasAlone || slices.ContainsFunc(jobs, (*job).hasWitnessedFinding) {
 			return err
 		}
 		alone := *x.found
@@ -60,3 +60,7 @@ func (x *tester) runUntilFinding(ctx context.Context, jobs []*job) error {
 }
 
 func (j *job) failsTest() bool { return j.ended != nil && j.ended.FailsTest() }
+
+func (j *job) hasWitnessedFinding() bool {
+	return j.ended != nil && j.ended.OnlyWitnessed().FailsTest()
+}

@@ -104,6 +104,20 @@ func TestFailFastContinuesIfAFindingDoesNotRecurAlone(t *testing.T) {
 	}
 }
 
+func TestWitnessedFindingEndsTheTestAfterAnUnwitnessedOne(t *testing.T) {
+	t.Parallel()
+	neverConnects := func(s *shop) {
+		s.send = func(records []workload.Record) { s.answer(records, nil) }
+	}
+	var started startedRuns
+	r := testShop(t, withAcks(kgo.LeaderAck()), only("close-at-once", "single/crash-before-replication"), failFast,
+		inRuns("close-at-once/try-1", neverConnects), started.note)
+	mustSay(t, r, explore.Partial)
+	if len(started.names) != 3 {
+		t.Errorf("after the runs %v:\n%s", started.names, r)
+	}
+}
+
 func TestNoRunWaitsForALostRecord(t *testing.T) {
 	t.Parallel()
 	idInHeader := func(s *shop) {
