@@ -2,6 +2,15 @@ package advice
 
 // This file has the safe config of each library. After a change, run "make safe-configs", and write docs/LOSSES.md again with
 // "go test ./docs -run TestReadme -update". The defects behind the duties are in docs/evidence/FOUND.md.
+//
+// A config names the oldest release that is known to pass. These earlier ones fail, and those in between are untested:
+//
+//   - sarama 1.49.0 and 1.60.0: a record never gets a result.
+//   - franz-go 1.21.6 and 1.22.3: if a commit loses its responses for long, the transaction is aborted, repeated and stored twice.
+//   - aiokafka 0.8.0: a transaction hangs while a crashed broker stays down.
+//   - kafka-python 2.2.0: transactions exceed their time limit of 30 s, even without a fault.
+//   - @platformatic/kafka 2.7.0: the producer never leaves a dead leader.
+//   - @platformatic/kafka 2.11.0: all sends fail on a connection that stays silent.
 
 // safeFranzGo has no delivery timeout, because franz-go up to 1.22.4 counts that from the timestamp of the record. Later
 // releases still need AlwaysRetryEOF: without it, 1.22.5 gives up if the coordinator crashes at the first InitProducerID.

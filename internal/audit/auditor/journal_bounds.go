@@ -16,6 +16,7 @@ type bounds struct {
 	// ranges is how many ranges of acknowledged offsets all partitions get before their older ones are merged.
 	ranges int
 	// producers is how many client ids, transactional ids and producer epochs are remembered while they are not in use.
+	// The library of a client id is forgotten with it.
 	producers int
 	// transactional is how many batches of transactions can be compared with their markers.
 	transactional int
@@ -36,7 +37,8 @@ const (
 	textOverhead = 96  // of a key and a value
 )
 
-// Further limits.
+// Further limits. Beyond totalsKept, further producers are only in the sum. Beyond closedKept, records that are expected in an
+// older deleted topic count as missing.
 const (
 	maxRetryBackoff = resend.MaxRetryBackoff
 	// watchedFor is how long an acknowledged batch may be resent.
