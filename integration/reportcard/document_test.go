@@ -19,7 +19,7 @@ const document = "../../docs/evidence/REPORT-CARD.md"
 
 const introduction = `# Report card of Kafka clients
 
-What happens to your records when a cluster fails over? Each client sends up to 200 records per second to three brokers, and a
+Each client sends up to 200 records per second to three brokers, and a
 consumer group of the same client reads them. Meanwhile something breaks, and is repaired.
 
 The settings are safe: ` + "`acks=all`" + `, an idempotent producer if the client has one, retries for longer than the failover, and
@@ -33,7 +33,7 @@ Compare times only within a row, because the machine's load differs between rows
 
 Each cell was run once, and some of these failures need bad luck. ` + "`make report-card`" + ` runs
 [minikafka report-card](../CLIENTS.md) with each of [the adapters](../../integration/libraries/programs), and writes this page.
-Causes such as ` + "`KafkajsLosesRecords`" + ` are tests that show the defect alone; [Defects](FOUND.md) describes them.
+Below the table, each failure has its cause. Those such as ` + "`KafkajsLosesRecords`" + ` are tests that show the defect alone; [Defects](FOUND.md) describes them.
 To run one cell again:
 
     cd integration && go test ./reportcard -v -run ReportCard -client=kafkajs -card='--only pause'
@@ -67,7 +67,7 @@ func writeDocument(t *testing.T, columns []column) {
 			fmt.Fprintf(&table, " %s |", cell(r))
 			switch {
 			case r.Outcome == reportcard.Failed, r.Outcome == reportcard.Undecided:
-				fmt.Fprintf(&notes, "- %s: %s. Cause: %s.\n", c.Name, r.Verdict, c.cause(r))
+				fmt.Fprintf(&notes, "- %s: %s.\n", c.Name, c.cause(r))
 			case r.Outcome == reportcard.OK && r.Cause != "":
 				fmt.Fprintf(&notes, "- %s: ok. %s\n", c.Name, markdown.Replace(r.Cause))
 			}
@@ -109,7 +109,7 @@ func (c column) cause(r reportcard.Result) string {
 		return cmp.Or(knownCauses[c.Name][r.Title+": "+key], knownCauses[c.Name][key])
 	})
 	if slices.Contains(causes, "") {
-		return "unknown. " + strings.TrimSuffix(markdown.Replace(r.Cause), ".")
+		return "the cause is unknown. " + strings.TrimSuffix(markdown.Replace(r.Cause), ".")
 	}
 	return strings.Join(slices.Compact(causes), "; ")
 }

@@ -54,12 +54,7 @@ func document(t *testing.T) string {
 			fmt.Fprintf(&b, "| `%s` | `%s` | `%s` |\n", c.Name, fast, *c.Default)
 		}
 	}
-	b.WriteString("\n## Details\n\n| config | what it does here |\n| --- | --- |\n")
-	for _, c := range all {
-		if slices.Contains(unlikeKafka, c.Name) && !strings.HasPrefix(c.Doc, "The default of") {
-			fmt.Fprintf(&b, "| `%s` | %s |\n", c.Name, c.Doc)
-		}
-	}
+	fmt.Fprintf(&b, "\n## Details\n\nThe catalogue says more than Kafka's documentation about these configs: `%s`.\n", strings.Join(unlikeKafka, "`, `"))
 	for _, s := range []struct {
 		scope configs.Scope
 		title string
@@ -73,7 +68,7 @@ func document(t *testing.T) string {
 		fmt.Fprintf(&b, "\n## %s\n\n%s\n", s.title, s.text)
 		names := map[string][]string{}
 		for _, c := range all {
-			if c.Scope == s.scope {
+			if c.Scope == s.scope && c.Effect {
 				names[labelOf(c)] = append(names[labelOf(c)], "`"+c.Name+"`")
 			}
 		}
@@ -84,11 +79,9 @@ func document(t *testing.T) string {
 	return b.String()
 }
 
-// labelOf returns the label of the list that a config belongs to.
+// labelOf returns the label of the list that a config with an effect belongs to.
 func labelOf(c *configs.Config) string {
 	switch {
-	case !c.Effect:
-		return "Without effect"
 	case c.Scope != configs.Broker:
 		return "With effect"
 	case c.Update == configs.ClusterWide:
