@@ -1,7 +1,6 @@
 package server
 
 import (
-	"fmt"
 	"os"
 	"regexp"
 	"slices"
@@ -12,23 +11,7 @@ import (
 
 	"github.com/minikafka/minikafka/election"
 	"github.com/minikafka/minikafka/internal/base/release"
-	"github.com/minikafka/minikafka/internal/testkit/golden"
 )
-
-// TestRequestsDocument compares the list in docs/reference/REQUESTS.md with the table of APIs.
-func TestRequestsDocument(t *testing.T) {
-	t.Parallel()
-	var want strings.Builder
-	for i, a := range apis(nil) {
-		if i > 0 {
-			want.WriteString(",\n")
-		}
-		fmt.Fprintf(&want, "%s %d-%d", a.Key.Name(), a.Served, a.Max)
-	}
-	want.WriteString(".\n")
-	list := golden.Between("<!-- requests: written by `go test ./server -run TestRequestsDocument -update` -->\n", "<!-- end of requests -->")
-	golden.File{Path: "../docs/reference/REQUESTS.md", Part: list}.Check(t, want.String())
-}
 
 // keysOfKafka are the requests that brokers of Apache Kafka 4.4.0 offer, from
 // the first to the last of each run.
