@@ -238,3 +238,53 @@ func TestNoGoroutineIsLeft(t *testing.T) {
 	})
 	minikafka.TestService(t, countTwice, exploring(minikafka.ExploreOptions{Timeout: 2 * time.Second})...)
 }
+
+func TestCheckWaitsForASlowStart(t *testing.T) {
+	t.Parallel()
+	minikafka.TestService(t, func(t *testing.T, c *minikafka.Cluster) minikafka.Service {
+		inner := script(setFlag).open(t, c)
+		var app *minikafka.Service
+		return minikafka.Service{
+			Start: func(write minikafka.Write) (func(context.Context) error, error) {
+				app = nil
+				time.Sleep(time.Second)
+				app = &inner
+				return app.Start(write)
+			},
+			Check: func() error { return app.Check() },
+		}
+	})
+}
+
+// In production, a server lets its calls end before the service closes its clients. Some clients panic if they are used later.
+func TestCallThatMeetsTheShutdown(t *testing.T) {
+	t.Parallel()
+	minikafka.TestService(t, func(t *testing.T, _ *minikafka.Cluster) (s minikafka.Service) {
+		var call func() error
+		db := newLedger(t)
+		s.Start = func(write minikafka.Write) (func(context.Context) error, error) {
+			var isClosed atomic.Bool
+			call = func() error {
+				err := write("order", func() error { return nil })
+				if err == nil && isClosed.Load() {
+					panic("send on closed channel")
+				}
+				return errors.Join(err, write("charge", func() error { return db.ChargeOnce("order-001") }))
+			}
+			return func(ctx context.Context) error {
+				<-ctx.Done()
+				isClosed.Store(true)
+				time.Sleep(time.Second) // Its consumer leaves the group.
+				return nil
+			}, nil
+		}
+		s.Input = []func() error{func() error { return call() }}
+		s.Check = func() error {
+			if len(db.Charges()) == 0 {
+				return errors.New("the charge is missing")
+			}
+			return nil
+		}
+		return s
+	})
+}

@@ -24,7 +24,7 @@ func OfPanic() (stack []string) {
 	frames := runtime.CallersFrames(counters[:runtime.Callers(thisAndItsCaller, counters)])
 	for frame, _ := frames.Next(); frame.PC != 0; frame, _ = frames.Next() {
 		isWorker := strings.Contains(frame.Function, "/explore/workload.(*Run).") || strings.Contains(frame.Function, "/explore/adapter.(*Child).")
-		isService := strings.Contains(frame.Function, "/explore/servicetest.(*run).")
+		isService := strings.Contains(frame.Function, "/explore/servicetest.")
 		isCaller := strings.HasPrefix(frame.Function, "github.com/minikafka/minikafka.") || isWorker || isService
 		isOurs := len(stack) > 0 && isCaller
 		if !isOurs && !strings.HasPrefix(frame.Function, "runtime.") {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/minikafka/minikafka/internal/accident"
 	"github.com/minikafka/minikafka/internal/audit/advice"
 	"github.com/minikafka/minikafka/internal/base/lists"
 	"github.com/minikafka/minikafka/internal/engine"
@@ -56,18 +57,25 @@ func (r *run) explain(problem error) error {
 	if loss := lossOf(f.Title, r.gone()); loss != nil {
 		return loss
 	}
-	e := r.gather()
-	f.Seen = slices.Concat(listed("not stored", e.unsent), listed("came again", e.redelivered), listed("not accepted", e.calls), listed("stored twice", e.copies))
+	var unsent []string
+	if r.hit == nil || !r.hit.isWrapped() { // Otherwise only the dead instance has tried to send them.
+		unsent = recordsOf(r.find(audit.Abandoned))
+	}
+	calls := lists.Map(slices.Sorted(maps.Keys(r.refusals)), func(i int) string {
+		return fmt.Sprintf("Input[%d], which was repeated after: %v", i, r.refusals[i])
+	})
+	redelivered, copies := recordsOf(r.find(audit.Redelivered)), r.copies()
+	f.Seen = slices.Concat(listed("not stored", unsent), listed("came again", redelivered), listed("not accepted", calls), listed("stored twice", copies))
 	if r.exit != nil {
 		f.Seen = append(f.Seen, fmt.Sprint("The service ended by itself, and was started again: ", r.exit))
 	}
 	if r.lag != "" {
 		f.Seen = append(f.Seen, r.lag)
 	}
-	if why, fix := r.cause(e); r.ctx.Err() == nil { // Otherwise the experiments have not ended.
+	if why, fix := r.cause(len(unsent) > 0, len(copies) > 0); r.ctx.Err() == nil { // Otherwise the experiments have not ended.
 		f.Why, f.Fix = why, fix
 	}
-	if len(e.copies) > 0 {
+	if len(copies) > 0 {
 		f.Fix += "\nIf Check objects to a second copy in a topic, allow it there, and let the consumers of that topic drop repeats."
 	}
 	return failure{f}
@@ -82,35 +90,19 @@ func lossOf(title string, found []audit.Finding) error {
 	return failure{report.Finding{Title: title, Seen: listed(string(f.Kind), recordsOf(found)), Why: f.Cause, Fix: f.Remedy, SafeConfigFor: f.SafeConfigFor}}
 }
 
-// evidence is what a run has seen up to its wrong result, before any experiment.
-type evidence struct {
-	// unsent are the records whose sends have failed, copies those that the service has stored more than once, and calls
-	// the entries of Input that had to be repeated.
-	unsent, copies, redelivered, calls []string
-	// isEarlyCommit is set if a commit had passed the write before which the service was killed, and that write is still missing.
-	isEarlyCommit bool
-}
-
-func (r *run) gather() (e evidence) {
-	e.redelivered = recordsOf(r.find(audit.Redelivered))
-	if r.hit == nil || !r.hit.isWrapped() { // Otherwise only the dead instance has tried to send them.
-		e.unsent = recordsOf(r.find(audit.Abandoned))
-	}
+// copies returns the records that the service has stored more than once.
+func (r *run) copies() (all []string) {
 	for _, topic := range r.writtenTopics() {
 		records, _ := r.Cluster.Records(topic) // A topic that cannot be read shows no copy.
 		counts := map[string]int{}
 		for _, record := range records {
 			content := fmt.Sprintf("%q %q", record.Key, record.Value)
 			if counts[content]++; counts[content] == 2 {
-				e.copies = append(e.copies, quote(topic, string(record.Value)))
+				all = append(all, quote(topic, string(record.Value)))
 			}
 		}
 	}
-	for _, i := range slices.Sorted(maps.Keys(r.refusals)) {
-		e.calls = append(e.calls, fmt.Sprintf("Input[%d], which was repeated after: %v", i, r.refusals[i]))
-	}
-	e.isEarlyCommit = r.kind == killBefore && r.hit != nil && len(e.copies) == 0 && r.hasCommitPassed() && r.done(r.hit.kind) < r.first.done(r.hit.kind)
-	return e
+	return all
 }
 
 // done counts the writes of a kind that were carried out.
@@ -130,35 +122,45 @@ func (r *run) hasCommitPassed() bool {
 }
 
 // cause explains a wrong result. The test cannot know which record a write belongs to, so it tries what repairs the result.
-func (r *run) cause(e evidence) (why, fix string) {
+func (r *run) cause(hasUnsent, hasCopies bool) (why, fix string) {
 	const commitLater = "Commit a record, or mark it for a timed commit or as sent, only after its writes are done and its sends are acknowledged."
+	const forgotten = "Input was accepted and then forgotten: repeating the calls repaired the result."
+	const acceptLater = "Accept a call only when it is stored or acknowledged. Mark a stored record as sent only after its acknowledgement."
 	beMorePatient := fmt.Sprintf("\nIf the service only pauses for more than %.0f s, raise the option Timeout.", r.patience.Seconds())
 	isRepairedBy := func(change func()) bool {
 		change()
 		r.isExperiment = true
 		return r.serve() == nil
 	}
-	switch {
-	case slices.ContainsFunc(slices.Collect(maps.Values(r.starts)), func(offset int64) bool { return offset > 0 }):
-		return "The service began to read behind the first records.", "Let a group without a commit begin at the oldest offset (auto.offset.reset=earliest)."
+	redeliver, repeatCalls := func() { r.rewind(r.committedTopics()...) }, func() { r.accepted.Store(0) }
+	passed := maps.Clone(r.starts) // A late start that did no harm without faults is meant.
+	maps.DeleteFunc(passed, func(p accident.Target, offset int64) bool {
+		return offset == 0 || (r.first != nil && r.first.starts[p] > 0)
+	})
+	switch late := r.topicsOf(passed); {
+	case len(late) > 0:
+		return "The service began to read behind the first records of " + late[0] + ".",
+			"If it needs them, let a group without a commit begin at the oldest offset (auto.offset.reset=earliest)."
 	case !r.hasStruck():
 		return "", "The service or Check is wrong without any fault, or the runs share state." + beMorePatient
 	case r.kind == redelivery:
 		return "", "Recognise a record that comes again: store its id in the transaction of its work, not in memory."
-	case e.isEarlyCommit:
+	case r.kind == killBefore && !hasCopies && r.hasCommitPassed() && r.done(r.hit.kind) < r.first.done(r.hit.kind):
+		if len(r.Input) > 0 && !isRepairedBy(redeliver) && isRepairedBy(repeatCalls) {
+			return forgotten + " A record, perhaps of other work, was committed before that write began.", acceptLater
+		}
 		return fmt.Sprintf("A record was committed before %v began, and no instance has made up for that write.", r.hit), commitLater
 	case isRepairedBy(func() {}):
 		return "A further restart repaired the result.", "After an error, try again or return from run. Do not let a worker end while the service stays up." + beMorePatient
-	case r.isAccident() && len(e.unsent) > 0:
+	case r.isAccident() && hasUnsent:
 		return "The send failed, and no instance repeated it.", "Wait for the result of each send. After an error, send again or stop: do not commit, or mark the record as sent."
-	case r.isAccident() && len(e.copies) > 0:
+	case r.isAccident() && hasCopies:
 		return "", "Make the producer idempotent."
-	case len(r.committedTopics()) > 0 && isRepairedBy(func() { r.rewind(r.committedTopics()...) }):
+	case len(r.committedTopics()) > 0 && isRepairedBy(redeliver):
 		return "Records were committed before their work was done: delivering them again repaired the result.", commitLater
-	case len(r.Input) > 0 && isRepairedBy(func() { r.accepted.Store(0) }):
-		return "Input was accepted and then forgotten: repeating the calls repaired the result.",
-			"Accept a call only when it is stored or acknowledged. Mark a stored record as sent only after its acknowledgement."
-	case len(e.unsent) > 0:
+	case len(r.Input) > 0 && isRepairedBy(repeatCalls):
+		return forgotten, acceptLater
+	case hasUnsent:
 		return "No instance sent it again, not even when all input came once more.",
 			"If an earlier write makes the input count as done, send also for input that is known, or store the record in that write (an outbox)."
 	}

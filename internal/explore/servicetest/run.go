@@ -47,6 +47,8 @@ type run struct {
 	current atomic.Pointer[instance]
 	// accepted counts the calls of Input that are done.
 	accepted atomic.Int64
+	// isStruck is set once a fault other than an accident has happened.
+	isStruck atomic.Bool
 
 	// Only the goroutine of play changes these.
 	starts     watch.Offsets // where an instance has first read each partition
@@ -119,7 +121,7 @@ func (r *run) judge() error {
 	problem := r.serve()
 	if problem == nil && r.kind == redelivery {
 		r.rewind(r.target.Topic)
-		r.note(func() { r.isStruck = true })
+		r.isStruck.Store(true)
 		problem = r.serve()
 	}
 	if r.armed != nil && r.armed.Happened() {
@@ -169,12 +171,14 @@ func (r *run) start() *instance {
 	in := &instance{returned: make(chan struct{})}
 	in.ctx, in.cancel = context.WithCancel(r.ctx)
 	r.watch.Restart()
-	r.watch.Touch()
+	endStart := sync.OnceFunc(r.watch.Begin()) // A service that is starting is not at rest, however silent it is.
 	r.current.Store(in)
 	r.call(in, "the service", func() {
 		defer close(in.returned)
+		defer endStart()
 		var work func(context.Context) error
 		if work, in.err = r.Start(func(name string, do func() error) error { return r.wrapped(in, name, do) }); in.err == nil {
+			endStart()
 			r.call(in, "Input", func() { r.feed(in) })
 			in.err = work(in.ctx)
 		}
@@ -201,6 +205,11 @@ func (r *run) call(in *instance, what string, code func()) {
 
 // feed makes the calls of Input. The response of an instance that has died in the meantime reaches no caller.
 func (r *run) feed(in *instance) {
+	defer func() {
+		if in.ctx.Err() != nil {
+			_ = recover() // No server drains these calls, so one may meet a client that the shutdown has closed.
+		}
+	}()
 	for !r.isFed() && in.ctx.Err() == nil && !in.isDead.Load() {
 		i := int(r.accepted.Load())
 		if err := in.unlessDead(r.Input[i]); err != nil {
@@ -255,7 +264,4 @@ func (r *run) rewind(topics ...string) {
 func (r *run) isInAccident() bool { return r.armed != nil && r.armed.Happened() && !r.armed.Over() }
 
 // hasStruck reports whether the fault of the run has happened.
-func (r *run) hasStruck() (has bool) {
-	r.note(func() { has = r.isStruck })
-	return has || (r.armed != nil && r.armed.Happened())
-}
+func (r *run) hasStruck() bool { return r.isStruck.Load() || (r.armed != nil && r.armed.Happened()) }

@@ -60,8 +60,6 @@ type history struct {
 	refusals map[int]error
 	// longestPause is the longest silence before a write, and untilCommit that before a commit.
 	longestPause, untilCommit time.Duration
-	// isStruck is set once a fault other than an accident has happened.
-	isStruck bool
 	// hit is the write of a kill or a deploy, and previous the last that was done before it, other than a commit.
 	hit, previous *write
 }
@@ -159,7 +157,8 @@ func (r *run) begin(w *write) (isDue bool) {
 		r.longestPause = max(r.longestPause, pause)
 	}
 	if isDue = w.point == r.at; isDue {
-		r.isStruck, r.hit = true, w
+		r.hit = w
+		r.isStruck.Store(true)
 		for _, earlier := range r.writes { // Writes of other goroutines are only near it by chance.
 			isRelated := !w.isWrapped() || earlier.goroutine == w.goroutine
 			if isRelated && earlier.kind != commitKind && !earlier.ended.IsZero() {
