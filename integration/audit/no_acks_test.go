@@ -71,7 +71,6 @@ func TestAcksZeroFailsNoTestWithoutAFault(t *testing.T) {
 }
 
 func raceAcksZero(t *testing.T, start func(*testing.T, []string) func(context.Context) error, isProxied, deletes, closes bool) {
-
 	var sending sync.WaitGroup
 	ctx, stop := context.WithCancel(context.Background())
 	outer := t

@@ -485,12 +485,12 @@ func TestExploreKindsOfPrograms(t *testing.T) {
 			"minikafka explore --topic in:1 --topic sums:1 --setup 'minikafka produce in 11 200 3000' --quiet-for 3s --parallel 1 " +
 				"--only kill-before-write@OffsetCommit#2 -- program summing", 3, `Duplicated: sums has .*3411.*3211`,
 		},
-		"heartbeats":      {input + "--quiet-for 3s --topic beats:1 --only deploy@ready -- program beating", 0, "1 was fine.*Not compared: beats"},
-		"agent":           {agent + "program agent", 3, "Lost: .*AllISRAcks.*keeps sending"},
-		"slow start":      {input + "--timeout 1s -- sleep 600", 1, "never connected.*is slow to start, raise --timeout.*make it use"},
-		"endless results": {input + "--results yes -- true", 1, "--results has printed more than"},
+		"heartbeats":        {input + "--quiet-for 3s --topic beats:1 --only deploy@ready -- program beating", 0, "1 was fine.*Not compared: beats"},
+		"agent":             {agent + "program agent", 3, "Lost: .*AllISRAcks.*keeps sending"},
+		"slow start":        {input + "--timeout 1s -- sleep 600", 1, "never connected.*is slow to start, raise --timeout.*make it use"},
+		"endless results":   {input + "--results yes -- true", 1, "--results has printed more than"},
 		"results that hang": {exploreRows + "--timeout 2s --drive true --results 'sleep 3 # $MINIKAFKA_RUN_DIR' -- sleep 600", 1, "--results has taken"},
-		"too many calls":  {exploreRows + "--drive true --calls 2000000000 -- true", 2, "--calls is 2000000000, but the limit"},
+		"too many calls":    {exploreRows + "--drive true --calls 2000000000 -- true", 2, "--calls is 2000000000, but the limit"},
 		"task queue": {
 			exploreRows + "--quiet-for 3s --drive 'program enqueue' --calls 3 --runs 1 --json -- program in-order",
 			0, `"without_faults":{"--results":3}.*because the program offers no suitable moment: [^.]*kill-while-sending`,

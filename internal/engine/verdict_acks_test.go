@@ -22,7 +22,9 @@ func TestTheEndOfATestWithAcksZero(t *testing.T) {
 			check(c.t, client.ProduceSync(client.Context(), kgo.StringRecord("a book")).FirstErr())
 		}
 	}
-	refuse := func(c stage) { c.Fault(minikafka.Fault{APIs: []string{"Produce"}, Error: "UNKNOWN_TOPIC_OR_PARTITION"}) }
+	refuse := func(c stage) {
+		c.Fault(minikafka.Fault{APIs: []string{"Produce"}, Error: "UNKNOWN_TOPIC_OR_PARTITION"})
+	}
 	type steps = []func(stage)
 	for name, test := range map[string]sharingTest{
 		"refused":         {steps: steps{around(refuse)}, fails: `Lost: "a book"`},

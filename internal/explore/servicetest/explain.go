@@ -162,10 +162,12 @@ func (r *run) cause(hasUnsent, hasCopies bool) (why, fix string) {
 		return forgotten, acceptLater
 	case hasUnsent:
 		return "No instance sent it again, not even when all input came once more.",
-			"If an earlier write makes the input count as done, send also for input that is known, or store the record in that write (an outbox)."
+			"If the service has an outbox, mark a record as sent only after its acknowledgement.\n" +
+				"Otherwise, if an earlier write makes the input count as done, send also for input that is known, or add an outbox."
 	}
 	return "Neither a restart nor all input once more repaired the result.",
-		"If one piece of work has several writes, make them one transaction. Store the id of its record or call there, and recognise that id when it comes again."
+		"If one piece of work has several writes, make them one transaction. Store the id of its record or call there, and recognise that id when it comes again.\n" +
+			"If work is stored for later, as in an outbox, resume it at each start."
 }
 
 // when describes the fault of the run.

@@ -99,7 +99,7 @@ func (r *run) play(ctx context.Context, t *testing.T) {
 	if _, isFailure := errors.AsType[failure](r.err); isFailure {
 		t.Fail()
 	} else if r.err != nil {
-		t.Skip("left out: ", r.err)
+		t.Skip("left out:", r.err)
 	}
 }
 
