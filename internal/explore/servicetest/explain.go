@@ -121,18 +121,27 @@ func (r *run) hasCommitPassed() bool {
 	})
 }
 
-// cause explains a wrong result. The test cannot know which record a write belongs to, so it tries what repairs the result.
+// Texts that several causes have.
+const (
+	commitLater = "Commit a record, or mark it for a timed commit or as sent, only after its writes are done and its sends are acknowledged."
+	forgotten   = "Input was accepted and then forgotten: repeating the calls repaired the result."
+	acceptLater = "Accept a call only when it is stored or acknowledged. Mark a stored record as sent only after its acknowledgement."
+	mayPause    = "\nIf the service only pauses for more than %.0f s, raise the option Timeout."
+)
+
+// isRepairedBy makes a change, starts the service again, and reports whether the result is then right.
+func (r *run) isRepairedBy(change func()) bool {
+	change()
+	r.isExperiment = true
+	return r.serve() == nil
+}
+
+func (r *run) redeliver() { r.rewind(r.committedTopics()...) }
+
+func (r *run) repeatCalls() { r.accepted.Store(0) }
+
+// cause explains a wrong result by what the run has seen, or else by an experiment.
 func (r *run) cause(hasUnsent, hasCopies bool) (why, fix string) {
-	const commitLater = "Commit a record, or mark it for a timed commit or as sent, only after its writes are done and its sends are acknowledged."
-	const forgotten = "Input was accepted and then forgotten: repeating the calls repaired the result."
-	const acceptLater = "Accept a call only when it is stored or acknowledged. Mark a stored record as sent only after its acknowledgement."
-	beMorePatient := fmt.Sprintf("\nIf the service only pauses for more than %.0f s, raise the option Timeout.", r.patience.Seconds())
-	isRepairedBy := func(change func()) bool {
-		change()
-		r.isExperiment = true
-		return r.serve() == nil
-	}
-	redeliver, repeatCalls := func() { r.rewind(r.committedTopics()...) }, func() { r.accepted.Store(0) }
 	passed := maps.Clone(r.starts) // A late start that did no harm without faults is meant.
 	maps.DeleteFunc(passed, func(p accident.Target, offset int64) bool {
 		return offset == 0 || (r.first != nil && r.first.starts[p] > 0)
@@ -142,23 +151,30 @@ func (r *run) cause(hasUnsent, hasCopies bool) (why, fix string) {
 		return "The service began to read behind the first records of " + late[0] + ".",
 			"If it needs them, let a group without a commit begin at the oldest offset (auto.offset.reset=earliest)."
 	case !r.hasStruck():
-		return "", "The service or Check is wrong without any fault, or the runs share state." + beMorePatient
+		return "", "The service or Check is wrong without any fault, or the runs share state." + fmt.Sprintf(mayPause, r.patience.Seconds())
 	case r.kind == redelivery:
 		return "", "Recognise a record that comes again: store its id in the transaction of its work, not in memory."
 	case r.kind == killBefore && !hasCopies && r.hasCommitPassed() && r.done(r.hit.kind) < r.first.done(r.hit.kind):
-		if len(r.Input) > 0 && !isRepairedBy(redeliver) && isRepairedBy(repeatCalls) {
+		if len(r.Input) > 0 && !r.isRepairedBy(r.redeliver) && r.isRepairedBy(r.repeatCalls) {
 			return forgotten + " A record, perhaps of other work, was committed before that write began.", acceptLater
 		}
 		return fmt.Sprintf("A record was committed before %v began, and no instance has made up for that write.", r.hit), commitLater
-	case isRepairedBy(func() {}):
-		return "A further restart repaired the result.", "After an error, try again or return from run. Do not let a worker end while the service stays up." + beMorePatient
+	}
+	return r.experiment(hasUnsent, hasCopies)
+}
+
+// experiment tries what repairs a wrong result, because the test cannot know which record a write belongs to.
+func (r *run) experiment(hasUnsent, hasCopies bool) (why, fix string) {
+	switch {
+	case r.isRepairedBy(func() {}):
+		return "A further restart repaired the result.", "After an error, try again or return from run. Do not let a worker end while the service stays up." + fmt.Sprintf(mayPause, r.patience.Seconds())
 	case r.isAccident() && hasUnsent:
 		return "The send failed, and no instance repeated it.", "Wait for the result of each send. After an error, send again or stop: do not commit, or mark the record as sent."
 	case r.isAccident() && hasCopies:
 		return "", "Make the producer idempotent."
-	case len(r.committedTopics()) > 0 && isRepairedBy(redeliver):
+	case len(r.committedTopics()) > 0 && r.isRepairedBy(r.redeliver):
 		return "Records were committed before their work was done: delivering them again repaired the result.", commitLater
-	case len(r.Input) > 0 && isRepairedBy(repeatCalls):
+	case len(r.Input) > 0 && r.isRepairedBy(r.repeatCalls):
 		return forgotten, acceptLater
 	case hasUnsent:
 		return "No instance sent it again, not even when all input came once more.",
