@@ -39,7 +39,7 @@ var (
 	rows   = []string{"--input=orders=a,b,c", "--results=psql -XAtc 'select item from bills'"}
 	lines  = []string{"--input=orders=a,b,c", "--results=cat $MINIKAFKA_RUN_DIR/bills"}
 
-	camel   = []string{"org.apache.camel:camel-main:4.24.0", "org.apache.camel:camel-kafka:4.24.0"}
+	camel   = []string{"org.apache.camel:camel-main:4.22.3", "org.apache.camel:camel-kafka:4.22.3"}
 	connect = []string{"org.apache.kafka:connect-runtime:4.4.0", "org.apache.kafka:connect-file:4.4.0"}
 	mirror  = []string{"org.apache.kafka:connect-runtime:4.4.0", "org.apache.kafka:connect-mirror:4.4.0"}
 	spark   = []string{"org.apache.spark:spark-sql_2.13:4.3.0", "org.apache.spark:spark-sql-kafka-0-10_2.13:4.3.0"}
