@@ -41,7 +41,7 @@ func TestPagesAreTheSameFromOutside(t *testing.T) {
 			}
 			sizes = append(sizes, len(records))
 		}
-		if want := []int{2, 1, 3, 0}; !slices.Equal(sizes, want) {
+		if want := []int{2, 4, 0, 0}; !slices.Equal(sizes, want) { // A page with room goes on to the next partition.
 			t.Errorf("%s: the pages have %v records, want %v", name, sizes, want)
 		}
 		for _, unknown := range []cluster.Reading{
