@@ -50,6 +50,7 @@ func (c cluster) zstd() produced {
 
 func TestProduceRefusals(t *testing.T) {
 	inCluster(t, func(c cluster) {
+		c.Accept("lost") // The rows with acks=0 are refused on purpose.
 		c.MoveTransactionCoordinator("x", outsider)
 		a := to(0, "a")
 		damaged, tooShort := to(0, "a"), to(1, "a")
