@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -120,6 +121,61 @@ func TestOutbox(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			expect(t, o.want, func() { minikafka.TestService(t, o.open, minikafka.Topic("orders", 1)) })
+		})
+	}
+}
+
+// lingerers do not wait for the acknowledgement, and stay open until the run has ended. All have their default timers, but for
+// a long linger.
+var lingerers = map[string]func(t *testing.T, brokers []string) (send func(id string) error, err error){
+	"franz-go":                    franzLingerer(),
+	"franz-go with a long linger": franzLingerer(kgo.ProducerLinger(2 * time.Second)),
+	"kafka-go": func(t *testing.T, brokers []string) (func(string) error, error) {
+		w := &kafka.Writer{Addr: kafka.TCP(brokers...), Topic: "orders", RequiredAcks: kafka.RequireAll, Async: true}
+		t.Cleanup(func() { _ = w.Close() })
+		return func(id string) error { return w.WriteMessages(t.Context(), kafka.Message{Value: []byte(id)}) }, nil
+	},
+}
+
+func franzLingerer(options ...kgo.Opt) func(*testing.T, []string) (func(string) error, error) {
+	return func(t *testing.T, brokers []string) (func(string) error, error) {
+		cl, err := kgo.NewClient(slices.Concat(options, []kgo.Opt{kgo.SeedBrokers(brokers...), kgo.DefaultProduceTopic("orders")})...)
+		t.Cleanup(cl.Close)
+		return func(id string) error { cl.Produce(t.Context(), kgo.StringRecord(id), nil); return nil }, err
+	}
+}
+
+// A record that still lingers dies with its process, although Go cannot end a client that the service has left open.
+func TestProducerThatIsLeftOpen(t *testing.T) {
+	t.Parallel()
+	onlyAfterWrites := minikafka.Exploring(minikafka.ExploreOptions{Timeout: 4 * time.Second, Skip: []string{
+		"crash-before-replication", "no-leader", "write-refused", "crash-before-answer", "kill-before", "deploy", "kill-after@Produce-orders_1",
+	}})
+	for name, connect := range lingerers {
+		open := func(t *testing.T, c *minikafka.Cluster) minikafka.Service {
+			s := script(func(_ context.Context, _ *minikafka.Cluster, write minikafka.Write, isSent *atomic.Bool) error {
+				send, err := connect(t, c.Addrs())
+				if err != nil || isSent.Load() {
+					return err
+				}
+				if err := send("order-001"); err != nil {
+					return err
+				}
+				return write("sent", func() error { isSent.Store(true); return nil })
+			}).open(t, c)
+			s.Check = func() error {
+				if len(c.Records("orders")) == 0 {
+					return errors.New("the topic is empty")
+				}
+				return nil
+			}
+			return s
+		}
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			expect(t, []string{"the topic is empty", "killed just after write sent #1", "as sent only after"}, func() {
+				minikafka.TestService(t, open, minikafka.Topic("orders", 1), onlyAfterWrites)
+			})
 		})
 	}
 }

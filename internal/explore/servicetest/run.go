@@ -147,6 +147,10 @@ func (r *run) serve() error {
 			in.isDead.Store(true) // Its shutdown must not change the evidence.
 		}
 		r.stop(in)
+		if errors.Is(problem, errInterrupted) {
+			notify.Sleep(r.ctx, r.linger) // No request names its instance, so the last sends of this one must fail before the next one starts.
+		}
+		r.disconnect()
 		switch {
 		case isWrong:
 			return problem
@@ -236,12 +240,15 @@ func (r *run) check() error {
 	return err
 }
 
-// stop ends an instance, and waits for its writes. It then ends the connections and sessions that the instance has
-// left behind, as their timeouts would do later.
+// stop ends an instance, and waits for its writes.
 func (r *run) stop(in *instance) {
 	in.cancel()
 	r.awaitReturn(in, "the service, a write or a call of Input", "End each loop, also one that repeats a failed write, when the context of run ends.")
 	in.isDead.Store(true)
+}
+
+// disconnect ends the connections and sessions that an instance has left behind, as their timeouts would do later.
+func (r *run) disconnect() {
 	for _, broker := range r.Cluster.Brokers() {
 		_ = broker.CloseClientConnections() // A broker that is down has none.
 	}

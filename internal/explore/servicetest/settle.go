@@ -26,17 +26,20 @@ type pace struct {
 	quiet, patience time.Duration
 	// hold is how long a write hangs before a kill, so that a timed commit can overtake it.
 	hold time.Duration
+	// linger is how long a client that an instance has left open may still send.
+	linger time.Duration
 	// isExperiment is set once the run has failed.
 	isExperiment bool
 }
 
 // paceOf fits the times to the run without faults, unless that is nil.
 func paceOf(timeout time.Duration, first *run) pace {
-	p := pace{quiet: 20 * tick, patience: cmp.Or(timeout, 10*time.Second), hold: slowWrite}
+	p := pace{quiet: 20 * tick, patience: cmp.Or(timeout, 10*time.Second), hold: slowWrite, linger: slowWrite}
 	if first != nil {
 		p.quiet += first.longestPause
 		p.patience = max(p.patience, 3*first.longestPause)
 		p.hold += first.untilCommit * 5 / 4
+		p.linger += first.untilProduce * 5 / 4
 	}
 	return p
 }

@@ -58,8 +58,8 @@ type history struct {
 	committed watch.Offsets
 	// refusals has the last error of each call of Input that had to be repeated.
 	refusals map[int]error
-	// longestPause is the longest silence before a write, and untilCommit that before a commit.
-	longestPause, untilCommit time.Duration
+	// longestPause is the longest silence before a write, untilProduce that before a Produce, and untilCommit that before a commit.
+	longestPause, untilProduce, untilCommit time.Duration
 	// hit is the write of a kill or a deploy, and previous the last that was done before it, other than a commit.
 	hit, previous *write
 }
@@ -155,6 +155,9 @@ func (r *run) begin(w *write) (isDue bool) {
 		r.untilCommit = max(r.untilCommit, pause)
 	} else {
 		r.longestPause = max(r.longestPause, pause)
+	}
+	if w.kind != commitKind && !w.isWrapped() {
+		r.untilProduce = max(r.untilProduce, pause)
 	}
 	if isDue = w.point == r.at; isDue {
 		r.hit = w
