@@ -270,3 +270,25 @@ func TestCommandsFollowCapabilities(t *testing.T) {
 		}
 	}
 }
+
+func TestDisconnectFollowsTheSendsBeforeIt(t *testing.T) {
+	t.Parallel()
+	behind := minikafka.Start(t, minikafka.Topic("orders", 1))
+	c := minikafka.Connect(t, behind.Addrs()...)
+	const sends = 20
+	for range sends {
+		producer, err := kgo.NewClient(kgo.SeedBrokers(c.Addrs()...), kgo.RequiredAcks(kgo.NoAck()), kgo.DisableIdempotentWrite())
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(producer.Close)
+		broker := c.Brokers()[0]
+		if err := producer.ProduceSync(t.Context(), &kgo.Record{Topic: "orders", Value: []byte("a book")}).FirstErr(); err != nil {
+			t.Fatal(err)
+		}
+		broker.CloseClientConnections()
+	}
+	if got := len(behind.Records("orders")); got != sends {
+		t.Errorf("the topic has %d of %d records", got, sends)
+	}
+}

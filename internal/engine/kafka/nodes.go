@@ -181,6 +181,7 @@ func (n *Node) CloseClientConnections() error {
 	if n.controller {
 		return n.notBroker()
 	}
+	n.cluster.FinishProducing()
 	n.cluster.Stage().NoteDisconnect(n.id)
 	n.cluster.Reset(n.id)
 	return nil
