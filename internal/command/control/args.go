@@ -20,12 +20,11 @@ func ParseID(text string) (int32, error) {
 
 // ParsePartition reads TOPIC/PARTITION.
 func ParsePartition(text string) (topic string, partition int32, err error) {
-	i := strings.LastIndexByte(text, '/')
-	partition, err = ParseID(text[i+1:])
-	if i < 1 || err != nil {
+	topic, number, _ := strings.CutLast(text, "/")
+	if partition, err = ParseID(number); topic == "" || err != nil {
 		return "", 0, badRequest("%q: write TOPIC/PARTITION", text)
 	}
-	return text[:i], partition, nil
+	return topic, partition, nil
 }
 
 // parseTopicOrPartition reads TOPIC or TOPIC/PARTITION.

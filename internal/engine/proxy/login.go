@@ -137,15 +137,12 @@ func (p *Proxy) encrypt(ctx context.Context, c net.Conn, address string) (net.Co
 	}
 	_ = c.Close()
 	advice := ""
-	host := x509.HostnameError{}
-	authority := x509.UnknownAuthorityError{}
-	record := tls.RecordHeaderError{}
 	switch {
-	case errors.As(err, &host):
+	case errors.As(err, new(x509.HostnameError)):
 		advice = "name the broker as its certificate does, or set ssl.endpoint.identification.algorithm to nothing"
-	case errors.As(err, &authority):
+	case errors.As(err, new(x509.UnknownAuthorityError)):
 		advice = "set ssl.truststore.location to the certificate of the authority that has signed it, or enable.ssl.certificate.verification=false"
-	case errors.As(err, &record), errors.Is(err, io.EOF):
+	case errors.As(err, new(tls.RecordHeaderError)), errors.Is(err, io.EOF):
 		return nil, fmt.Errorf("the broker at %s ends TLS's handshake; if it is without TLS, choose security.protocol PLAINTEXT or SASL_PLAINTEXT: %w", address, err)
 	default:
 		return nil, err
