@@ -183,7 +183,7 @@ func (r *run) experiment(hasUnsent, hasCopies bool) (why, fix string) {
 	}
 	return "Neither a restart nor all input once more repaired the result.",
 		"If one piece of work has several writes, make them one transaction. Store the id of its record or call there, and recognise that id when it comes again.\n" +
-			"If work is stored for later, as in an outbox, resume it at each start."
+			"If work is stored for later, as in an outbox, resume it at each start, and mark it as sent only after its acknowledgement."
 }
 
 // when describes the fault of the run.
