@@ -17,7 +17,8 @@ import (
 //     choose the requests. A field that is not set matches all of them.
 //   - Skip is the number of matching requests that pass first, and Count the number that fail after them: by default one,
 //     or [Always]. Probability and Seed choose among them at random.
-//   - Error is Kafka's name of the error, and TopLevel makes it the error of the whole request.
+//   - Error is Kafka's name of the error, and TopLevel makes it the error of the whole request. It also applies to
+//     partitions that only an incremental fetch session names.
 //   - [Effect] says what else happens, such as a lost response.
 //   - DelayRequest and DelayAnswer are durations, or [UntilRemoved]. The function Handle responds instead of the broker.
 //

@@ -17,7 +17,7 @@ const documentPath = "../../../docs/reference/CONFIGS.md"
 const introduction = `# Configs
 
 minikafka knows every config of Apache Kafka 4.4.0, including those that Kafka calls internal.
-[The catalogue](../../internal/protocol/configs/catalogue.tsv) has the default and a description of each, and so does DescribeConfigs.
+[The catalogue](../../internal/protocol/configs/catalogue.tsv) has Kafka's default and a description of each. DescribeConfigs has the descriptions too.
 This page says which configs have an effect. The others are only validated, stored and shown, except that the start
 [refuses a config about security](SECURITY.md#configs-that-are-refused) that would have no effect.
 Ids, racks, addresses and directories are set by options such as ` + "`minikafka.Racks`" + `.
