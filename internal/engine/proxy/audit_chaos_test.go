@@ -38,6 +38,7 @@ func auditChaos(t *testing.T, seed uint64) {
 	c := minikafka.Start(t, minikafka.Brokers(4), minikafka.Topic("orders", 2, minikafka.ReplicationFactor(3)),
 		minikafka.Config("min.insync.replicas", "1"), minikafka.Config("unclean.leader.election.enable", strconv.FormatBool(unclean)),
 		func(o *cluster.Options) { o.Seed = seed })
+	c.Accept(audit.Lost)
 	p := start(t, c, cluster.ProxyConfig{})
 	ctx, stop := context.WithCancel(t.Context())
 	stored := map[string]bool{} // acknowledged values
