@@ -1,6 +1,7 @@
 package control
 
 import (
+	"bytes"
 	"context"
 	"log/slog"
 	"sync/atomic"
@@ -55,8 +56,9 @@ func TestCommandsWaitForABacklogOnlyOnce(t *testing.T) {
 		frame := client.Frame(&kmsg.ProduceRequest{Version: 9, Topics: []kmsg.ProduceRequestTopic{{Topic: "metrics", Partitions: metric}}})
 		send := func() { _ = client.Write(frame) } // Without a backlog, the commands would be too quick for this test.
 		backlog.send.Store(&send)
-		for range 10 {
-			send()
+		// A wait ends with one of the broker's reads, so the first of those must get the whole backlog.
+		if err := client.Write(bytes.Repeat(frame, 10)); err != nil {
+			t.Fatal(err)
 		}
 		records := Request{Verb: "records", Args: []string{"orders"}, Reading: &cluster.Reading{}}
 		for _, req := range []Request{line("groups"), line("groups readers"), records, line("split 0 1,2")} {
