@@ -15,8 +15,8 @@ var books = flag.Bool("books", false, "compare the audit with the clients' books
 var auditBugs = []bug{
 	{
 		"call abandoned records lost", "internal/audit/auditor/judge_fate.go",
-		"	t.find(audit.Abandoned, m, o, cause, m.againstGivingUp())\n",
-		"	if BUG {\n		t.find(audit.Lost, m, o, cause, nil)\n		return\n	}\n	t.find(audit.Abandoned, m, o, cause, m.againstGivingUp())\n",
+		"	t.find(audit.Abandoned, m, o, cause, fix)\n",
+		"	if BUG {\n		t.find(audit.Lost, m, o, cause, nil)\n		return\n	}\n	t.find(audit.Abandoned, m, o, cause, fix)\n",
 	},
 	{
 		"find nothing abandoned", "internal/audit/auditor/judge_fate.go",
