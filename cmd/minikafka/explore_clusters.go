@@ -17,7 +17,7 @@ import (
 
 	"github.com/minikafka/minikafka/internal/base/socket"
 	"github.com/minikafka/minikafka/internal/command/control"
-	"github.com/minikafka/minikafka/internal/explore"
+	"github.com/minikafka/minikafka/internal/engine"
 	"github.com/minikafka/minikafka/internal/explore/supervisor"
 	"github.com/minikafka/minikafka/internal/storage/datadir"
 	"github.com/minikafka/minikafka/server/cluster"
@@ -51,7 +51,7 @@ func (f *exploreFlags) placeClusters(c *clusters) {
 	}
 	f.plan.ParallelIsDefault = f.plan.Parallel == 0
 	f.plan.Parallel = cmp.Or(f.plan.Parallel, 4*runtime.GOMAXPROCS(0))
-	if explore.HasFixedPorts(c.options) {
+	if engine.HasFixedPorts(c.options) {
 		f.plan.Serial = "all clusters have the same ports"
 	} else {
 		f.program.BuiltInAddress = cmp.Or(c.env(listenEnv), "127.0.0.1:9092")

@@ -1,6 +1,7 @@
 // The calls of sent reach the cluster before each verdict: .ci/packages node.
 const assert = require('node:assert/strict')
 const { test } = require('node:test')
+const { Kafka } = require('kafkajs')
 const { explore, withCluster } = require('minikafka')
 
 const odd = 'é\n"\\<😀'
@@ -17,6 +18,27 @@ test('the findings of sent', withCluster(async (kafka) => {
   kafka.sent('orders', 'order-4')
   await assert.rejects(kafka.finishTest(), { message: /^sent.test.js:\d+: Lost: .*"order-4"/ })
 }, orders))
+
+for (const acks of [-1, 1]) {
+  test(`an accepted logger beside an order with acks=${acks}`, withCluster(async (kafka) => {
+    async function sendInACrash(topic, acks, value) {
+      await kafka.createTopic(topic)
+      const producer = new Kafka({ brokers: kafka.bootstrapServers.split(',') }).producer()
+      await producer.connect()
+      const accident = await kafka.accident('crash-before-replication', topic, 0)
+      await producer.send({ topic, acks, messages: [{ value }] })
+      await producer.disconnect()
+      await accident.wait()
+    }
+
+    await kafka.accept('lost:log*')
+    await sendInACrash('logs', 1, 'a line')
+    await sendInACrash('orders', acks, 'order-1')
+    kafka.sent('orders', 'order-1')
+    assert.equal((await kafka.audit('logs')).lost.length, 1)
+    if (acks === 1) await assert.rejects(kafka.finishTest(), { message: /^sent.test.js:\d+: Lost: "order-1".*accept\("lost:orders"\)/s })
+  }))
+}
 
 test('many calls of sent', withCluster(async (kafka) => {
   for (let i = 0; i < 60_000; i++) kafka.sent('orders', `order-${i}`, 'it has failed')

@@ -23,8 +23,28 @@ def test_findings(kafka: Cluster) -> None:
     kafka.produce("orders", "order-2", '{"id": "order-1"}')
     assert [(f["kind"], f["records"][0]["value"]) for f in kafka.audit().findings] == [("lost", ODD), ("reordered", "order-1")]
     kafka.sent("orders", "order-4")
-    with pytest.raises(AssertionError, match=r'^test_sent.py:\d+: Lost: .*"order-4"(?s:.*)call accept\("lost"\)'):
+    with pytest.raises(AssertionError, match=r'^test_sent.py:\d+: Lost: .*"order-4"(?s:.*)call accept\("lost:orders"\)'):
         kafka.finish_test()
+
+
+@pytest.mark.parametrize("acks", ["all", "1"])
+def test_accepted_logger_beside_an_order(kafka: Cluster, acks: str) -> None:
+    def send_in_a_crash(topic: str, acks: str, value: str) -> None:
+        kafka.create_topic(topic)
+        producer = Producer({"bootstrap.servers": kafka.bootstrap_servers, "acks": acks})
+        accident = kafka.accident("crash-before-replication", topic, 0)
+        producer.produce(topic, value)
+        producer.flush()
+        accident.wait()
+
+    kafka.accept("lost:log*")
+    send_in_a_crash("logs", "1", "a line")
+    send_in_a_crash("orders", acks, "order-1")
+    kafka.sent("orders", "order-1")
+    assert kafka.audit("logs").lost
+    if acks == "1":
+        with pytest.raises(AssertionError, match=r'^test_sent.py:\d+: Lost: "order-1"(?s:.*)call accept\("lost:orders"\)'):
+            kafka.finish_test()
 
 
 def test_many_calls_of_several_threads(kafka: Cluster) -> None:

@@ -15,6 +15,7 @@ report.find(...words)
 await kafka.run('split', 0, 1)
 await kafka.run(words[0], 1)
 await kafka.run(...words)
+await kafka.accept('extra', 'lost:logs-*')
 
 // An async function that returns a test awaits it, so it may be the body of another.
 const returnsTest = async () => withCluster(() => {})
@@ -24,6 +25,8 @@ returnsTest satisfies () => Promise<void>
 kafka.firstRun = false
 // @ts-expect-error
 report.find('Lost')
+// @ts-expect-error
+await kafka.accept('logs:lost')
 // @ts-expect-error
 await kafka.run('hodl')
 // @ts-expect-error

@@ -5,9 +5,11 @@ import (
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka"
 	"github.com/minikafka/minikafka/internal/engine"
+	"github.com/minikafka/minikafka/internal/testkit/rawclient"
 )
 
 func TestTheEndOfATestWithAcksZero(t *testing.T) {
@@ -41,6 +43,39 @@ func TestTheEndOfATestWithAcksZero(t *testing.T) {
 			t.Parallel()
 			test.run(t, newShared(t))
 		})
+	}
+}
+
+func TestAcksZeroToATopicThatWasCreatedAgain(t *testing.T) {
+	t.Parallel()
+	c := start(t, minikafka.Brokers(3), minikafka.Topic("logs", 1, minikafka.Replicas(0, 0, 1, 2)), minikafka.Topic("orders", 1, minikafka.Replicas(0, 0, 1, 2)))
+	c.Accept("lost")
+	c.DeleteTopic("logs")
+	c.CreateTopic("logs", 1, minikafka.Replicas(0, 1, 2, 0))
+
+	// One write has both requests, so the second one is lost when the broker closes the connection.
+	var frames []byte
+	for _, topic := range []string{"logs", "orders"} {
+		q := &kmsg.ProduceRequest{Version: 9, Acks: 0, Topics: []kmsg.ProduceRequestTopic{{
+			Topic: topic, Partitions: []kmsg.ProduceRequestTopicPartition{{Records: rawclient.NewBatch("a line").Bytes()}},
+		}}}
+		frames = append(frames, kmsg.NewRequestFormatter().AppendRequest(nil, q, 1)...)
+	}
+	conn, err := c.Dial("tcp", c.Broker(0).Addr())
+	check(t, err)
+	defer func() { _ = conn.Close() }()
+	_, err = conn.Write(frames)
+	check(t, err)
+
+	r := c.Audit()
+	if len(r.Lost()) != 2 {
+		t.Fatalf("want a loss in each topic:\n%v", r)
+	}
+	for _, f := range r.Lost() {
+		hasCause := strings.Contains(f.Cause, "the topic logs was deleted and created again")
+		if !hasCause || !strings.Contains(f.Remedy, "Empty the topic") || strings.Contains(f.Remedy, "min.insync.replicas") {
+			t.Errorf("%s has the cause %q and the remedy %q", f.Topic, f.Cause, f.Remedy)
+		}
 	}
 }
 

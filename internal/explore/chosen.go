@@ -3,6 +3,7 @@ package explore
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/minikafka/minikafka/internal/explore/judge"
 	"github.com/minikafka/minikafka/internal/explore/run"
@@ -19,6 +20,11 @@ var kindsInTraffic = []audit.Kind{
 
 // StrictRules checks the kinds that the options name, and returns the rules of a producer test that has them.
 func StrictRules(o Options) (judge.Rules, error) {
+	for _, kind := range o.Accept {
+		if name, _, hasTopic := strings.Cut(kind, ":"); hasTopic {
+			return judge.Rules{}, fmt.Errorf("the producer test has one topic, so it cannot accept %q: name only the kind %q", kind, name)
+		}
+	}
 	for _, kind := range o.namedKinds() {
 		// The other kinds of a strict test are harmless, and both tests may share their options.
 		if !slices.Contains(kindsInTraffic, kind) && !slices.Contains(knownKinds(), kind) {

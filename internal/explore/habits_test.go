@@ -4,9 +4,9 @@ import (
 	"context"
 	"crypto/rand"
 	"fmt"
-	"net"
 	"os"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -249,27 +249,26 @@ func TestFirstRun(t *testing.T) {
 	}
 }
 
-func TestPortsOfARunStayTaken(t *testing.T) {
-	t.Parallel()
+// This test is not parallel, because other tests would free these ports by retiring theirs.
+func TestPortsOfAFinishedTestAreNotPickedAgain(t *testing.T) {
 	var used []string
 	minikafka.Explore(t, func(t *testing.T, c *minikafka.Cluster) {
 		used = append(used, c.Addrs()...)
 		reliable(t, c)
 	}, minikafka.Topic("orders", 1), minikafka.Exploring(minikafka.ExploreOptions{Runs: 1}), overTCP)
+	t.Run("Start", func(t *testing.T) { used = append(used, minikafka.Start(t, minikafka.Brokers(3)).Addrs()...) })
 
-	free := 0
-	for _, address := range used {
-		guard, _ := ports.Guard(address)
-		if guard == nil {
-			continue
+	for range 20_000 { // Linux picks among about 7,000 ports.
+		if guard, address := ports.Guard("127.0.0.1:0"); guard != nil {
+			_ = guard.Close()
+			if slices.Contains(used, address) {
+				t.Fatalf("a later cluster could get %s", address)
+			}
 		}
-		if l, err := net.Listen("tcp", address); err == nil {
-			free++
-			_ = l.Close()
-		}
-		_ = guard.Close()
 	}
-	if free > 0 {
-		t.Errorf("a cluster could listen on %d of %v", free, used)
+
+	chosen := used[len(used)-1]
+	if got := minikafka.Start(t, minikafka.Brokers(1), minikafka.Listen(chosen)).Bootstrap(); got != chosen {
+		t.Errorf("the cluster listens on %s, want %s, which the test has chosen", got, chosen)
 	}
 }

@@ -29,7 +29,7 @@ const (
 	expiryNotesKept = 32
 )
 
-// setback is an [advice.Setback] that has happened. Only its last two fields change, which no report reads.
+// setback is an [advice.Setback] that has happened. Only its last three fields change, which no report reads.
 type setback struct {
 	advice.Setback
 	// first and at are the first and the latest time.
@@ -41,6 +41,8 @@ type setback struct {
 	// unknownTopics are those that the broker has not found in the request with acks=0 that arrived at refusedAt.
 	unknownTopics []string
 	refusedAt     time.Time
+	// recreatedTopic is the result of [Ledger.recreatedTopicBehind].
+	recreatedTopic string
 }
 
 // clientEvidence is what is known of all clients when a report is made.

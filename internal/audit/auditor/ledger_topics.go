@@ -116,6 +116,29 @@ func isUnknownTopic(errorCode int16) bool {
 	return errorCode == kerr.UnknownTopicOrPartition.Code || errorCode == kerr.UnknownTopicID.Code
 }
 
+// recreatedTopicBehind returns the topic whose deletion and new creation have made a batch with acks=0 fail, or "". The first
+// request that fails shows that topic, and the others fail because the broker has closed the connection.
+func (l *Ledger) recreatedTopicBehind(a *attempt) string {
+	s := a.setback
+	if s == nil || s.ErrorCode != kerr.NotLeaderForPartition.Code || a.injected {
+		return ""
+	}
+	if s.recreatedTopic == "" && l.hasLedOnlyDeleted(a.conn.broker, a.partition) {
+		s.recreatedTopic = a.partition.topic
+	}
+	return s.recreatedTopic
+}
+
+// hasLedOnlyDeleted reports whether a broker has led a partition only in an earlier topic of the same name. A client that
+// sends no topic ids shows in no other way that it has meant that topic.
+func (l *Ledger) hasLedOnlyDeleted(broker int32, p *partitionLedger) bool {
+	hasLed := func(id log.TopicID) bool {
+		old := l.partitions[log.PartitionID{Topic: id, Partition: p.id.Partition}]
+		return old != nil && old.topic == p.topic && old.leader.Broker == broker
+	}
+	return p.leader.Epoch == 0 && p.leader.Broker != broker && slices.ContainsFunc(l.deleted, hasLed)
+}
+
 // inherit gives a new topic the attempts of the clients that have been waiting for it, so that their retries are recognized.
 func (l *Ledger) inherit(former, created log.TopicID) {
 	waiting := map[*client]bool{} // by their latest attempts

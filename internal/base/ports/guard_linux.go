@@ -35,15 +35,6 @@ func Guard(address string) (guard io.Closer, bound string) {
 	return descriptor(fd), netip.AddrPortFrom(addr.Addr(), uint16(name.(*syscall.SockaddrInet4).Port)).String()
 }
 
-// guardExclusively is like [Guard], but lets nobody listen on the port, not even a server that asks for it by its number.
-func guardExclusively(address string) io.Closer {
-	guard, _ := Guard(address)
-	if guard != nil { // Only binding needed this option, to get past the closed connections of the last listener.
-		_ = syscall.SetsockoptInt(int(guard.(descriptor)), syscall.SOL_SOCKET, syscall.SO_REUSEADDR, 0)
-	}
-	return guard
-}
-
 type descriptor int
 
 func (d descriptor) Close() error { return syscall.Close(int(d)) }

@@ -16,13 +16,14 @@ var retired struct {
 }
 
 // Retire keeps the ports of a closed cluster from later clusters, which a client that is still running would otherwise reach.
-// Only on Linux does it also keep them from other servers. A port is free again when the process ends, or has retired 750 further ones.
+// Only on Linux does it also keep them from other servers that ask for a free port. A cluster can still choose one by its number.
+// A port is free again when the process ends, or has retired 750 further ones.
 // Each port takes an open file, so retired ports are also limited to an eighth of the process's limit on open files.
 func Retire(addresses []string) {
 	retired.Lock()
 	defer retired.Unlock()
 	for _, address := range addresses {
-		if guard := guardExclusively(address); guard != nil {
+		if guard, _ := Guard(address); guard != nil {
 			retired.guards = append(retired.guards, guard)
 		}
 	}

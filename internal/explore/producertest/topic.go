@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/minikafka/minikafka/internal/base/lists"
+	"github.com/minikafka/minikafka/internal/engine"
 	"github.com/minikafka/minikafka/internal/explore"
 	"github.com/minikafka/minikafka/internal/explore/judge"
 	"github.com/minikafka/minikafka/server/cluster"
@@ -74,7 +75,7 @@ func (t *Test) checkCluster() error {
 		return errors.New("the name of the topic is missing")
 	case t.Cluster.DataDir != "":
 		return errors.New("each run needs a fresh cluster: leave out the data directory")
-	case explore.HasFixedPorts(t.Cluster) || len(t.Cluster.Advertise) > 0:
+	case engine.HasFixedPorts(t.Cluster) || len(t.Cluster.Advertise) > 0:
 		return errors.New("each run needs a cluster of its own: leave out the fixed ports and the advertised addresses")
 	}
 	return nil

@@ -440,6 +440,7 @@ func TestWrongOptionsAreRefused(t *testing.T) {
 		`"flood/no-leader@2/0" names no run`: only("flood/no-leader@2/0"),
 		`"power-cut" names no run`:           skip("power-cut"),
 		"no run is left":                     func(t *producertest.Test) { t.Only, t.Skip = []string{"single"}, []string{"single"} },
+		`name only the kind "lost"`:          accept("lost:logs"),
 		`unknown kind of finding "slow"`:     accept("slow"),
 		"cannot be negative":                 func(t *producertest.Test) { t.Timeout = -1 },
 		"leave out the data directory":       func(t *producertest.Test) { t.Cluster.DataDir = "data" },
