@@ -34,11 +34,11 @@ func TestBytewaxIgnoresFailedSends(t *testing.T) {
 // dies now, the next one copies the record again.
 func TestFaustWritesOutsideItsTransaction(t *testing.T) {
 	t.Parallel()
-	env := install.Requirements(t, frameworks)
+	env := install.RequirementsFor(t, install.PreviousPython, frameworks)
 	c := minikafka.Start(t, minikafka.Topic("orders", 1), minikafka.Topic("bills", 1), minikafka.WaitTimeout(time.Minute)) // Faust starts slowly
 	c.Produce("orders", 0, minikafka.Values("a book")...)
 	commit := c.Fault(faults.Fault{APIs: []string{"EndTxn"}, DelayRequest: faults.UntilRemoved, Count: faults.Always})
-	start(t, env, "python3", "programs/faust_copy.py", c.Bootstrap(), t.TempDir())
+	start(t, env, install.PreviousPython, "programs/faust_copy.py", c.Bootstrap(), t.TempDir())
 	commit.Wait(1)
 
 	if bills, offset := len(c.Records("bills")), committed(c); bills != 1 || offset != 0 {
@@ -50,10 +50,10 @@ func TestFaustWritesOutsideItsTransaction(t *testing.T) {
 // fails now, or the process dies, nobody gets the record again.
 func TestKstreamsCommitsTheRecordInHand(t *testing.T) {
 	t.Parallel()
-	env := install.Requirements(t, frameworks)
+	env := install.RequirementsFor(t, install.PreviousPython, frameworks)
 	c := minikafka.Start(t, minikafka.Topic("orders", 1))
 	c.Produce("orders", 0, minikafka.Values("a book")...)
-	_, out := start(t, env, "python3", "programs/kstreams_listener.py", c.Bootstrap())
+	_, out := start(t, env, install.PreviousPython, "programs/kstreams_listener.py", c.Bootstrap())
 	out.expect("working")
 
 	joined := c.Fault(faults.Fault{APIs: []string{"JoinGroup"}, Effect: faults.Observe})
@@ -68,10 +68,10 @@ func TestKstreamsCommitsTheRecordInHand(t *testing.T) {
 // send fails, and its record is committed.
 func TestKstreamsClosesItsProducerFirst(t *testing.T) {
 	t.Parallel()
-	env := install.Requirements(t, frameworks)
+	env := install.RequirementsFor(t, install.PreviousPython, frameworks)
 	c := minikafka.Start(t, minikafka.Topic("orders", 1), minikafka.Topic("bills", 1))
 	c.Produce("orders", 0, minikafka.Values("a book", "a pen")...)
-	_, out := start(t, env, "python3", "programs/kstreams_stop.py", c.Bootstrap())
+	_, out := start(t, env, install.PreviousPython, "programs/kstreams_stop.py", c.Bootstrap())
 	out.expect("ProducerClosed")
 
 	c.Wait("both orders are committed", func() bool { return committed(c) == 2 })

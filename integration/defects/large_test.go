@@ -16,12 +16,12 @@ import (
 var all = flag.Bool("all", false, "also test the frameworks that take minutes to install")
 
 // large installs a list of packages of the explored frameworks, and starts a cluster that waits for a slow program.
-func large(t *testing.T, list string, options ...minikafka.Option) (c *minikafka.Cluster, env []string) {
+func large(t *testing.T, python, list string, options ...minikafka.Option) (c *minikafka.Cluster, env []string) {
 	t.Helper()
 	if !*all {
 		t.Skip("needs -all")
 	}
-	env = install.Requirements(t, "../explore/frameworks/"+list)
+	env = install.RequirementsFor(t, python, "../explore/frameworks/"+list)
 	return minikafka.Start(t, append(options, minikafka.Topic("orders", 1), minikafka.WaitTimeout(time.Minute))...), env
 }
 
@@ -33,7 +33,7 @@ func isBilled(c *minikafka.Cluster, order string) bool {
 // now, nobody runs the second.
 func TestCeleryCommitsPrefetchedTasks(t *testing.T) {
 	t.Parallel()
-	c, env := large(t, "queues.txt")
+	c, env := large(t, "python3", "queues.txt")
 	_, out := start(t, env, "python3", "programs/celery_prefetch.py", c.Bootstrap())
 	out.expect("working on 1")
 
@@ -46,10 +46,10 @@ func TestCeleryCommitsPrefetchedTasks(t *testing.T) {
 // A pipeline copies a record. The broker refuses the copy, which is too large. The pipeline continues with the next one.
 func TestPathwayIgnoresFailedSends(t *testing.T) {
 	t.Parallel()
-	c, env := large(t, "pathway.txt", minikafka.Topic("bills", 1, minikafka.TopicConfig("max.message.bytes", "1000")))
+	c, env := large(t, install.PreviousPython, "pathway.txt", minikafka.Topic("bills", 1, minikafka.TopicConfig("max.message.bytes", "1000")))
 	c.Produce("orders", 0, minikafka.Values(strings.Repeat("x", 2000))...)
 	sent := c.Fault(faults.Fault{APIs: []string{"Produce"}, Topic: "bills", Effect: faults.Observe})
-	start(t, env, "python3", "programs/pathway_copy.py", c.Bootstrap(), t.TempDir())
+	start(t, env, install.PreviousPython, "programs/pathway_copy.py", c.Bootstrap(), t.TempDir())
 	sent.Wait(1)
 	c.Produce("orders", 0, minikafka.Values("a pen")...)
 	c.Wait("the next order is billed", func() bool { return isBilled(c, "a pen") })
@@ -65,8 +65,8 @@ func TestPathwayIgnoresFailedSends(t *testing.T) {
 // instance continues after those records.
 func TestPathwayPassesUnacknowledgedOutput(t *testing.T) {
 	t.Parallel()
-	c, env := large(t, "pathway.txt", minikafka.Topic("bills", 1))
-	command := []string{"python3", "programs/pathway_copy.py", c.Bootstrap(), t.TempDir()}
+	c, env := large(t, install.PreviousPython, "pathway.txt", minikafka.Topic("bills", 1))
+	command := []string{install.PreviousPython, "programs/pathway_copy.py", c.Bootstrap(), t.TempDir()}
 	outage := c.Fault(faults.Fault{APIs: []string{"Produce"}, Topic: "bills", Error: "NOT_ENOUGH_REPLICAS", Count: faults.Always})
 	t.Run("first instance", func(t *testing.T) {
 		_, out := start(t, env, command...)

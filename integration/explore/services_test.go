@@ -2,7 +2,11 @@
 
 package explore_test
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/minikafka/minikafka/integration/install"
+)
 
 // service is a program of the folder frameworks, written as the framework's tutorial teaches, or with its safest settings.
 type service struct {
@@ -83,7 +87,7 @@ var services = []service{
 	// Kombu acknowledges a task by committing the consumer's position, which is past the tasks that it has prefetched.
 	{
 		name: "Celery", packages: "celery kombu", options: tasks("celery_billing.py"),
-		command: pythonWith(queues, "-m", "celery", "--app=celery_billing", "worker", "--concurrency=1"),
+		command: pythonWith("python3", queues, "-m", "celery", "--app=celery_billing", "worker", "--concurrency=1"),
 		truth:   []string{"^kill-.*Lost"},
 		remark:  "`task_acks_late`. The loss is [a defect](found/celery-prefetch.md).",
 	},
@@ -153,7 +157,7 @@ var services = []service{
 	},
 	{
 		name: "Pathway", packages: "pathway", options: orders,
-		command: pythonWith(pathway, "pathway_billing.py"),
+		command: pythonWith(install.PreviousPython, pathway, "pathway_billing.py"),
 		truth:   []string{notIdempotent, skipsFailure, "^kill-while-sending.*Lost"},
 		remark:  "Persistence is on. The losses are [a defect](found/pathway-checkpoint.md).",
 	},
@@ -183,7 +187,7 @@ var services = []service{
 	// The worker starts each task as it arrives, and leaves the commits to aiokafka's timer.
 	{
 		name: "Taskiq", packages: "taskiq taskiq-aio-kafka", options: tasks("taskiq_billing.py"),
-		command: pythonWith(queues, "-m", "taskiq", "worker", "--workers=1", "taskiq_billing:broker"),
+		command: pythonWith("python3", queues, "-m", "taskiq", "worker", "--workers=1", "taskiq_billing:broker"),
 		truth:   []string{"^kill-after-commit.*Lost"},
 		remark:  "A `group_id`, with auto-commit.",
 	},

@@ -22,6 +22,10 @@ var (
 // OldPython runs what has no build for today's Python: Bytewax, and old releases of clients.
 const OldPython = "python3.11"
 
+// PreviousPython runs the lists of frameworks that have kstreams or Pathway. The releases of aiokafka and pyarrow that those
+// two need have no build for today's Python.
+const PreviousPython = "python3.14"
+
 // Python installs the Python clients, and returns the environment of programs that use them.
 func Python(t TB) []string {
 	t.Helper()

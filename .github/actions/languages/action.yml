@@ -23,8 +23,8 @@ runs:
       with:
         python-version: | # The last one is the default.
           3.11
-          3.15
           3.14
+          3.15
     - uses: actions/setup-node@v7
       with:
         node-version: "26"
