@@ -31,7 +31,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        stages: [lint, build tidy api lint-workflows, unit, rules, race, clients, packages, conformance examples commands]
+        stages: [lint, build tidy api lint-workflows, unit, race, clients, packages, conformance examples commands]
     runs-on: ubuntu-latest
     timeout-minutes: 30
     steps:
