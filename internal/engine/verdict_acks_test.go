@@ -72,7 +72,7 @@ func TestAcksZeroToATopicThatWasCreatedAgain(t *testing.T) {
 		t.Fatalf("want a loss in each topic:\n%v", r)
 	}
 	for _, f := range r.Lost() {
-		hasCause := strings.Contains(f.Cause, "the topic logs was deleted and created again")
+		hasCause := strings.Contains(f.Cause, "topic logs was deleted and created again")
 		if !hasCause || !strings.Contains(f.Remedy, "Empty the topic") || strings.Contains(f.Remedy, "min.insync.replicas") {
 			t.Errorf("%s has the cause %q and the remedy %q", f.Topic, f.Cause, f.Remedy)
 		}
