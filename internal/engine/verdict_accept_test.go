@@ -25,9 +25,9 @@ func TestFailureBesideAcceptedFindings(t *testing.T) {
 			},
 			`^\S+ Duplicated: "order-1"(?s:.*)call Accept\("duplicated:orders"\)\.\n`,
 		},
-		"with a generated name": {
-			func(c stage) { c.ExpectCount("refunds-4711", 1) },
-			`^\S+ Missing: (?s:.*)call Accept\("lost:refunds-4711"\)\. A \* stands for`,
+		"without a client": {
+			func(c stage) { c.ExpectCount("refunds", 1) },
+			`^\S+ Missing: (?s:.*)call Accept\("lost:refunds"\)\.\n`,
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
