@@ -3,12 +3,15 @@ package advice
 // This file has the safe config of each library. After a change, run "make safe-configs", and write docs/LOSSES.md again with
 // "go test ./docs -run TestReadme -update". The defects behind the duties are in docs/evidence/FOUND.md.
 //
-// A config names the oldest release that is known to pass. These earlier ones fail, and those in between are untested:
+// A config names the oldest release that is known to pass. It admits none that is shown to lose records or to hang with that
+// config and its duties, unless no later release cures that. These earlier ones fail, and those in between are untested:
 //
 //   - sarama 1.49.0 and 1.60.0: a record never gets a result.
+//   - sarama 1.60.1 and 1.61.0: acknowledged records are lost after a refusal.
 //   - franz-go 1.21.6 and 1.22.3: if a commit loses its responses for long, the transaction is aborted, repeated and stored twice.
 //   - aiokafka 0.8.0: a transaction hangs while a crashed broker stays down.
 //   - kafka-python 2.2.0: transactions exceed their time limit of 30 s, even without a fault.
+//   - kafka-python 3.0.11 and 3.0.12: the producer hangs after its delivery timeout has expired.
 //   - @platformatic/kafka 2.7.0: the producer never leaves a dead leader.
 //   - @platformatic/kafka 2.11.0: all sends fail on a connection that stays silent.
 
@@ -36,7 +39,7 @@ var safeFranzGo = Config{
 // happened with each broker, the start blocks until it has used all its retries.
 var safeSarama = Config{
 	Library:  "sarama",
-	Since:    "1.60.1",
+	Since:    "1.61.1",
 	move:     "Shopify/sarama has moved to IBM/sarama",
 	Language: "go",
 	Lines: []Line{
@@ -144,7 +147,7 @@ var safeDotnet = Config{
 // response. If that is the response to InitProducerID, all sends fail.
 var safeKafkaPython = Config{
 	Library:  "kafka-python",
-	Since:    "2.3.0",
+	Since:    "3.0.13",
 	Language: "python",
 	Lines: []Line{
 		{Code: `acks="all",`},

@@ -16,6 +16,9 @@ var (
 	EndWithFlush = Do("Make sure that your code does not end without a flush.")
 )
 
+// SendSmaller is the step against MESSAGE_TOO_LARGE. A producer test drops it if it has caused that error itself.
+const SendSmaller = "Send smaller records and batches, or raise max.message.bytes."
+
 // FindResult says where a library has the result of a send. It is empty for an unknown library.
 func FindResult(library string) Remedy {
 	where := Libraries[library].result

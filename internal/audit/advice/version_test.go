@@ -11,12 +11,12 @@ func TestIsNewEnough(t *testing.T) {
 		library, clients string
 		want             bool
 	}{
-		{"sarama", "sarama,sarama v1.60.1", true},
-		{"sarama", "sarama v1.60.0", false},
+		{"sarama", "sarama,sarama v1.61.1", true},
+		{"sarama", "sarama v1.61.0", false},
 		{"sarama", "sarama v1.9.9", false},
 		{"sarama", "sarama v1.100.0", true},
 		{"sarama", "sarama dev", false},
-		{"sarama", "sarama v1.60.1,sarama v1.38.1", false},
+		{"sarama", "sarama v1.61.1,sarama v1.38.1", false},
 		{"sarama", "shop 9.0.0", false},
 		{"confluent-kafka", "confluent-kafka-python 2.16.2-rdkafka-1.9.2", false},
 		{"confluent-kafka-javascript", "confluent-kafka-javascript 1.0.0-librdkafka-2.6.1", true},

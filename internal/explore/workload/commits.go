@@ -15,7 +15,7 @@ func commits(r *Run) {
 	switch r.Word {
 	case "refused": // The code must pass on the error.
 		r.fault = "the coordinator refuses a commit"
-		r.refusesCommit = true
+		r.refuses = true
 		r.disturbCommit(faults.Fault{Handle: refuseCommit})
 	case "late-response": // The code must not take a timeout for an abort.
 		r.fault = fmt.Sprint("a commit succeeds, but its response takes ", accident.LongOutage)
