@@ -2,6 +2,7 @@ package engine_test
 
 import (
 	"regexp"
+	"strings"
 	"testing"
 
 	"github.com/minikafka/minikafka"
@@ -42,5 +43,19 @@ func TestFailureBesideAcceptedFindings(t *testing.T) {
 				t.Errorf("got the failure\n%v\nwant %s", err, row.want)
 			}
 		})
+	}
+}
+
+func TestFailedTestShowsAcceptedFindingsLast(t *testing.T) {
+	t.Parallel()
+	r := &skippable{}
+	c := start(r, minikafka.Brokers(3), minikafka.Topic("orders", 1))
+	c.Accept("lost:orders")
+	losing("a pen")(c)
+	resending("order-1")(c)
+	r.Failure = "Its own assertion has failed."
+	r.End()
+	if log := strings.Join(r.Logs, "\n"); !regexp.MustCompile(`(?s)Duplicated: "order-1".*Lost: "a pen"`).MatchString(log) {
+		t.Errorf("want the duplicate before the accepted loss:\n%s", log)
 	}
 }

@@ -52,6 +52,7 @@ func TestAcksZeroToATopicThatWasCreatedAgain(t *testing.T) {
 	c.Accept("lost")
 	c.DeleteTopic("logs")
 	c.CreateTopic("logs", 1, minikafka.Replicas(0, 1, 2, 0))
+	c.Broker(1).Crash() // A later leader does not hide the cause.
 
 	// One write has both requests, so the second one is lost when the broker closes the connection.
 	var frames []byte

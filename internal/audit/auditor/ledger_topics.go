@@ -119,6 +119,9 @@ func isUnknownTopic(errorCode int16) bool {
 // recreatedTopicBehind returns the topic whose deletion and new creation have made a batch with acks=0 fail, or "". The first
 // request that fails shows that topic, and the others fail because the broker has closed the connection.
 func (l *Ledger) recreatedTopicBehind(a *attempt) string {
+	if a.producer.Acks == 0 && a.staleTopicID && !a.partition.unknown && !a.partition.deleted {
+		return a.partition.topic
+	}
 	s := a.setback
 	if s == nil || s.ErrorCode != kerr.NotLeaderForPartition.Code || a.injected {
 		return ""
@@ -136,7 +139,7 @@ func (l *Ledger) hasLedOnlyDeleted(broker int32, p *partitionLedger) bool {
 		old := l.partitions[log.PartitionID{Topic: id, Partition: p.id.Partition}]
 		return old != nil && old.topic == p.topic && old.leader.Broker == broker
 	}
-	return p.leader.Epoch == 0 && p.leader.Broker != broker && slices.ContainsFunc(l.deleted, hasLed)
+	return !slices.Contains(p.ledBy, broker) && slices.ContainsFunc(l.deleted, hasLed)
 }
 
 // inherit gives a new topic the attempts of the clients that have been waiting for it, so that their retries are recognized.

@@ -159,7 +159,7 @@ func TestTopicOfARecord(t *testing.T) {
 		{"the deleted topic has stored a failed request", "create time-out:b delete refuse create elect", "abandoned a; unknown-stored b", ""},
 		{"an earlier topic of the name is forgotten", "create delete create stop-first:b close-first refuse store", "abandoned b", ""},
 		{"a forgotten topic gets a request", "create delete close-first stop-first", "?late requests to orders", ""},
-		{"a producer without acks keeps the old id", "create delete create acks=0-id", "lost a", "did not exist"},
+		{"a producer without acks keeps the old id", "create delete create acks=0-id", "lost a", "deleted and created again"},
 		{"a new client sends no batch", "create garbage", "abandoned 1", "refused with INVALID_RECORD"},
 		{"a client of a proxy deletes the topic", "proxy create ask-delete refuse", "abandoned a", existingTopic.In("")},
 		{"it may not delete the topic", "proxy create deny-delete refuse", "abandoned a", longRetries.In("")},
