@@ -3,6 +3,7 @@ package service
 import (
 	"context"
 	"errors"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -15,9 +16,7 @@ import (
 // These tests give a correct consumer a second part with a mistake. The failure must not blame the consumer.
 
 func onlyKillsBefore() minikafka.Option {
-	return minikafka.Exploring(minikafka.ExploreOptions{Timeout: 3 * time.Second, Skip: []string{
-		"redelivery", "crash-before-write", "deploy", "kill-after", "kill-before@OffsetCommit_1", "kill-before@write-charge_1",
-	}})
+	return minikafka.Exploring(minikafka.ExploreOptions{Timeout: 3 * time.Second, Skip: append(allBut("kill-before"), "kill-before@OffsetCommit_1", "kill-before@write-charge_1")})
 }
 
 // forgetsCalls accepts a call, and stores it later, while its consumer bills an order.
@@ -85,5 +84,26 @@ func TestTopicThatIsReadFromItsEndIsNoCause(t *testing.T) {
 	}
 	expect(t, []string{"before write row #1", oneTransaction}, func() {
 		minikafka.TestService(t, open, minikafka.Topic("news", 1), onlyKillsBefore())
+	})
+}
+
+// The kill at the first write also prevents one of another goroutine, which nothing resumes.
+func TestKillNamesOtherGoroutines(t *testing.T) {
+	t.Parallel()
+	open := func(t *testing.T, c *minikafka.Cluster) minikafka.Service {
+		var isClaimed atomic.Bool
+		return script(func(_ context.Context, _ *minikafka.Cluster, write minikafka.Write, done *atomic.Bool) error {
+			var job sync.WaitGroup
+			var jobErr error
+			err := write("innocent", func() error { return nil })
+			if !isClaimed.Swap(true) {
+				job.Go(func() { jobErr = write("finish", func() error { done.Store(true); return nil }) })
+			}
+			job.Wait()
+			return errors.Join(err, jobErr)
+		}).open(t, c)
+	}
+	expect(t, []string{"before write innocent #1", "also cut short: write finish (causes_test.go:"}, func() {
+		minikafka.TestService(t, open, only("kill-before"))
 	})
 }

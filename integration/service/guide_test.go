@@ -34,10 +34,11 @@ func billOrders(ctx context.Context, brokers []string, charge func(id string) er
 }
 
 func TestBilling(t *testing.T) {
-	ids := []string{"order-001", "order-002"}
+	ids := []string{"order-001", "order-002", "order-003", "order-004", "order-005", "order-006"}
 	minikafka.TestService(t, func(t *testing.T, c *minikafka.Cluster) (s minikafka.Service) {
 		db := newLedger(t) // Each run has a database of its own, which survives the restarts.
-		c.Produce("orders", 0, minikafka.Values(ids...)...)
+		c.Produce("orders", 0, minikafka.Values(ids[:3]...)...)
+		c.Produce("orders", 1, minikafka.Values(ids[3:]...)...)
 		s.Start = func(write minikafka.Write) (func(context.Context) error, error) {
 			charge := func(id string) error {
 				return write("charge", func() error { return db.ChargeOnce(id) }) // one transaction
@@ -51,7 +52,7 @@ func TestBilling(t *testing.T) {
 			return nil
 		}
 		return s
-	}, minikafka.Topic("orders", 1))
+	}, minikafka.Topic("orders", 2))
 }
 
 type ledger struct {

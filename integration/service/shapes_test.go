@@ -120,7 +120,7 @@ func TestOutbox(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			expect(t, o.want, func() { minikafka.TestService(t, o.open, minikafka.Topic("orders", 1)) })
+			expect(t, o.want, func() { minikafka.TestService(t, o.open, minikafka.Topic("orders", 1), sampled) })
 		})
 	}
 }
@@ -148,9 +148,7 @@ func franzLingerer(options ...kgo.Opt) func(*testing.T, []string) (func(string) 
 // A record that still lingers dies with its process, although Go cannot end a client that the service has left open.
 func TestProducerThatIsLeftOpen(t *testing.T) {
 	t.Parallel()
-	onlyAfterWrites := minikafka.Exploring(minikafka.ExploreOptions{Timeout: 4 * time.Second, Skip: []string{
-		"crash-before-replication", "no-leader", "write-refused", "crash-before-answer", "kill-before", "deploy", "kill-after@Produce-orders_1",
-	}})
+	onlyAfterWrites := minikafka.Exploring(minikafka.ExploreOptions{Timeout: 4 * time.Second, Skip: append(allBut("kill-after"), "kill-after@Produce-orders_1")})
 	for name, connect := range lingerers {
 		open := func(t *testing.T, c *minikafka.Cluster) minikafka.Service {
 			s := script(func(_ context.Context, _ *minikafka.Cluster, write minikafka.Write, isSent *atomic.Bool) error {
@@ -249,7 +247,7 @@ func TestWorkers(t *testing.T) {
 	for _, name := range slices.Sorted(maps.Keys(workers)) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			minikafka.TestService(t, workers[name].open(), minikafka.Topic("orders", 2))
+			minikafka.TestService(t, workers[name].open(), minikafka.Topic("orders", 2), sampled)
 		})
 	}
 }
