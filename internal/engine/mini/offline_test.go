@@ -45,3 +45,36 @@ func TestFailedLeaderIsReplacedWhenAControllerReturns(t *testing.T) {
 		must(err)
 	})
 }
+
+// Without a controller, the offline follower stays in the ISR, as it does when the controller's disk is full too.
+func TestLooksDoNotWaitForAnOfflineFollower(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		must := func(_ any, err error) {
+			t.Helper()
+			if err != nil {
+				t.Fatal(err)
+			}
+		}
+		o := cluster.NewOptions()
+		o.Brokers, o.Topics = 2, []cluster.Topic{{Name: "orders", Partitions: 1, Replicas: map[int32][]int32{0: {0, 1}}}}
+		c, err := New(o)
+		must(nil, err)
+		defer func() { must(nil, c.Close()) }()
+		id, _ := c.nodes.find("orders", 0)
+		must(nil, c.Controllers()[0].Crash())
+		must(nil, c.nodes.broker(1).running().DB.Delete(id))
+		must(c.nodes.broker(0).Produce("orders", 0, cluster.Values("a book")...))
+		synctest.Wait()
+		began := time.Now()
+		must(c.Status(), nil)
+		must(c.Partition("orders", 0))
+		must(c.Records("orders"))
+		if !c.nodes.isOffline(1, "orders", 0) || time.Since(began) > 0 {
+			t.Errorf("the looks have taken %v", time.Since(began))
+		}
+		if _, err := c.Produce("orders", 0, cluster.Values("a pen")...); err == nil || time.Since(began) == 0 {
+			t.Errorf("after %v, a write with acks=all has the error %v", time.Since(began), err)
+		}
+	})
+}
