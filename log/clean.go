@@ -2,6 +2,7 @@ package log
 
 import (
 	"cmp"
+	"errors"
 	"slices"
 
 	"github.com/minikafka/minikafka/internal/base/durations"
@@ -79,9 +80,14 @@ func (k *compaction) clean(s *stored, txns *cleanedTxns) (*stored, error) {
 	}
 	var kept []Record
 	if !discard {
-		if kept, err = k.keptOf(&b); err != nil {
-			return nil, err
-		}
+		kept, err = k.keptOf(&b)
+	}
+	if errors.Is(err, errTooMuch) {
+		k.skipped = true
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
 	}
 	if len(kept) == 0 {
 		return k.emptied(s, &b), nil
@@ -129,7 +135,7 @@ func (k *compaction) keptOf(b *Batch) ([]Record, error) {
 		return records, err
 	}
 	horizon, hasHorizon := b.deleteHorizon()
-	tombstones := !hasHorizon || k.c.Now.UnixMilli() < horizon
+	tombstones := k.skipped || !hasHorizon || k.c.Now.UnixMilli() < horizon
 	return slices.DeleteFunc(records, func(r Record) bool { return !k.keeps(&r, tombstones) }), nil
 }
 

@@ -7,11 +7,14 @@ import (
 	"math"
 )
 
-// maxRecordsBytes bounds decompression when the caller sets no limit.
+// maxRecordsBytes bounds the expanded records of a batch that is read as a stream.
 const maxRecordsBytes = 1 << 30
 
-// decodedHeaderBytes is about how much memory a header takes, even one of two bytes.
-const decodedHeaderBytes = 64
+// Unless its caller sets a limit, [Records] expands a batch to expandedBytes, or to expandedRatio times its size.
+const expandedBytes, expandedRatio = 64 << 20, 32
+
+// decodedBytes is about how much memory a record or a header takes at least, even one of a few bytes.
+const decodedBytes = 64
 
 // Record is one record of a batch.
 type Record struct {
@@ -30,12 +33,11 @@ type Header struct {
 
 var errRecord = errors.New("invalid record structure")
 
-// Records decodes the records of a batch, decompressing at most maxBytes
-// (0: 1 GiB). Keys and values may share the memory of the batch and must not be
-// changed.
+// Records decodes the records of a batch, decompressing at most maxBytes. With 0, a small batch cannot take more than
+// about 200 MiB of memory. Keys and values may share the memory of the batch and must not be changed.
 func Records(b Batch, maxBytes int64) ([]Record, error) {
 	if maxBytes <= 0 {
-		maxBytes = maxRecordsBytes
+		maxBytes = min(max(expandedBytes, expandedRatio*int64(len(b.Raw))), maxRecordsBytes)
 	}
 	if len(b.Raw) < batchRecordsAt {
 		return nil, fmt.Errorf("%w: %d bytes are too few for a batch", ErrCorruptMessage, len(b.Raw))
@@ -48,8 +50,12 @@ func Records(b Batch, maxBytes int64) ([]Record, error) {
 	if b.NumRecords < 0 || int64(b.NumRecords) > int64(len(payload)/7) {
 		return nil, fmt.Errorf("%w: %d records in %d bytes", ErrInvalidRecord, b.NumRecords, len(payload))
 	}
+	most := max(maxBytes/decodedBytes, int64(len(b.Raw)))
+	if int64(b.NumRecords) > most {
+		return nil, fmt.Errorf("%w: %w of %d records", ErrInvalidRecord, errTooMuch, most)
+	}
 	records := make([]Record, b.NumRecords)
-	headers := max(maxBytes/decodedHeaderBytes, int64(len(b.Raw)))
+	headers := most
 	for i := range records {
 		if payload, err = b.nextRecord(payload, &records[i], &headers); err != nil {
 			return nil, fmt.Errorf("%w: record %d: %w", ErrInvalidRecord, i, err)

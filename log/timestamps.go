@@ -2,6 +2,7 @@ package log
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 )
 
@@ -61,6 +62,9 @@ func (s *stored) clone() *stored {
 func (p *Partition) recordIn(s *stored, wanted func(*Record) bool) (TimestampOffset, bool, error) {
 	b := readBatch(s.data)
 	records, err := Records(b, 0)
+	if errors.Is(err, errTooMuch) {
+		records, err = b.findInStream(wanted)
+	}
 	if err != nil {
 		return TimestampOffset{}, false, p.wrap(fmt.Errorf("entry %d: %w", s.index, err))
 	}
@@ -70,6 +74,24 @@ func (p *Partition) recordIn(s *stored, wanted func(*Record) bool) (TimestampOff
 		}
 	}
 	return TimestampOffset{}, false, nil
+}
+
+// findInStream returns the offset and the timestamp of the first wanted record, if any, without expanding the batch in memory.
+func (b *Batch) findInStream(wanted func(*Record) bool) ([]Record, error) {
+	payload, err := payloadReader(b.Codec(), b.Raw[batchRecordsAt:], false)
+	if err != nil {
+		return nil, err
+	}
+	defer payload.Close()
+	stream := newRecordStream(payload, 0)
+	for range b.NumRecords {
+		info, err := stream.next()
+		r := Record{Offset: b.BaseOffset + int64(info.offsetDelta), Timestamp: b.timestampOf(info.timestampDelta)}
+		if err != nil || wanted(&r) {
+			return []Record{r}, err
+		}
+	}
+	return nil, nil
 }
 
 // MaxTimestamp finds the first record with the largest timestamp. ok is false if the

@@ -205,6 +205,10 @@ func setMaxTimestamp(b *Batch, ms int64, logAppendTime bool) {
 // recompress writes the batch again in the topic's codec (MemoryRecordsBuilder).
 func (v *validation) recompress() (Batch, error) {
 	records, err := Records(*v.b, 0)
+	if errors.Is(err, errTooMuch) {
+		return Batch{}, refuse(ErrMessageTooLarge, "The batch is too large to be recompressed for %s (%v). Send smaller batches, "+
+			"or set compression.type=producer for the topic.", v.r.TopicPartition, err)
+	}
 	if err != nil {
 		return Batch{}, refuse(err, "%v", err)
 	}

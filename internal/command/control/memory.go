@@ -19,6 +19,8 @@ const (
 	stepBytes = 64 << 10
 	// sharedBytes is the room in which requests grow side by side.
 	sharedBytes = 64 << 20
+	// maxExpectedHeaders limits the headers of one record, which take their memory before they are counted.
+	maxExpectedHeaders = 1_000_000
 )
 
 var errLargeRequest = fmt.Errorf("%w: pass fewer records at a time, or expect their number with TOPIC=N",
@@ -36,7 +38,7 @@ func countValues(grow func(bytes int) error) jsonv2.Options {
 func makeRoom(packed []byte, grow func(bytes int) error) (count int, err error) {
 	const recordBytes, headerBytes = 40, 16
 	headers := 0
-	err = Unpack(packed, func(r Found) {
+	err = unpack(packed, maxExpectedHeaders, func(r Found) {
 		count++
 		headers += len(r.Headers)
 	})

@@ -4,7 +4,9 @@ import (
 	"encoding/binary"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
+	"math"
 	"time"
 
 	"github.com/minikafka/minikafka/server/cluster"
@@ -61,7 +63,10 @@ func appendBytes(b, data []byte) []byte {
 }
 
 // Unpack calls fn for each record in [Response.Packed]. The records point into these bytes.
-func Unpack(packed []byte, fn func(Found)) error {
+func Unpack(packed []byte, fn func(Found)) error { return unpack(packed, math.MaxInt64, fn) }
+
+// unpack refuses a record with too many headers before it takes their memory.
+func unpack(packed []byte, maxHeaders int64, fn func(Found)) error {
 	u := unpacker{rest: packed}
 	for len(u.rest) > 0 {
 		var r Found
@@ -71,7 +76,11 @@ func Unpack(packed []byte, fn func(Found)) error {
 		r.Transaction = string(u.bytes())
 		r.Key = u.bytes()
 		r.Value = u.bytes()
-		for n := u.number(); n > 0 && !u.failed; n-- {
+		n := u.number()
+		if n > maxHeaders {
+			return fmt.Errorf("a record has %d headers: it may have at most %d", n, maxHeaders)
+		}
+		for ; n > 0 && !u.failed; n-- {
 			r.Headers = append(r.Headers, cluster.Header{Key: string(u.bytes()), Value: u.bytes()})
 		}
 		if u.failed {
