@@ -8,12 +8,17 @@ import (
 
 // Extent is which offsets a log has, and in which epochs they were written.
 type Extent struct {
-	Start, End int64
-	Epochs     []EpochStart
+	Start, End    int64
+	HighWatermark int64
+	Epochs        []EpochStart
 }
 
 // Extent returns the extent of the log.
-func (p *Partition) Extent() Extent { return Extent{p.LogStartOffset(), p.LogEndOffset(), p.Epochs()} }
+func (p *Partition) Extent() Extent {
+	p.mu.RLock()
+	defer p.mu.RUnlock()
+	return Extent{p.meta.logStart, p.tail.end, p.clampedHW(), p.epochs}
+}
 
 // Extents returns the extents of all logs.
 func (d *DB) Extents() map[PartitionID]Extent {

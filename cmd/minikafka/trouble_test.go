@@ -17,7 +17,7 @@ func TestCommandsExplainTooFewInSyncReplicas(t *testing.T) {
 		}
 	}
 	const trouble = "bills/0 has 1 of the 2 in-sync replicas that min.insync.replicas requires, so acks=all is refused, " +
-		"and 2 records are unreadable: bring broker 1 back into the ISR, or lower min.insync.replicas " +
+		"and 2 records are unreadable: bring back broker 1, or lower min.insync.replicas " +
 		"with minikafka topics alter bills --set min.insync.replicas=1"
 	for _, line := range []string{"status", "topics describe bills", "wait healthy"} {
 		if code, stdout, stderr := command(t, env, strings.Fields(line)...); code != 0 || !strings.Contains(stdout, trouble) {

@@ -130,7 +130,7 @@ func (c *Cluster) partitions(ctx context.Context, m *kmsg.MetadataResponse) []cl
 		all[i].HighWatermark = leader.HighWatermark
 		all[i].LogStart = leader.LogStart
 		all[i].MinISR = min(minISRs[s.Topic], len(s.Replicas))
-		engine.Diagnose(&all[i], engine.Outage{Brokers: lists.Filter(s.Replicas, isDown)})
+		engine.Diagnose(&all[i], engine.Outage{Down: lists.Filter(s.Replicas, isDown)})
 	}
 	return all
 }

@@ -81,12 +81,6 @@ func (d *disk) now() cluster.Disk {
 	return d.is
 }
 
-func (d *disk) isFull() bool {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	return d.is.FullAfter > 0 && d.written > d.is.FullAfter
-}
-
 // use is broker.Config.Disk.
 func (d *disk) use(ctx context.Context, use broker.DiskUse, bytes int) error {
 	takes, changed, err := d.count(use, bytes)

@@ -71,6 +71,7 @@ func (n *Node) start() error {
 
 // announceState reports the state that the node has reached, and wakes the waits.
 func (n *Node) announceState() {
+	n.cluster.risks.forgetSearch()
 	n.cluster.stage.NoteState(n, string(n.State()))
 	n.cluster.stage.Changed.Signal()
 }
@@ -158,6 +159,9 @@ func (n *Node) ending(how cluster.State) func(context.Context) error {
 // end ends the node's life as the state says.
 func (n *Node) end(ctx context.Context, how cluster.State) error {
 	n.cluster.nodes.lastImage.Store(n.cluster.nodes.knownImage())
+	if life := n.running(); life != nil {
+		n.noteLogs(life.DB, cluster.Stopping) // for the time until its file is closed
+	}
 	n.mu.Lock()
 	if n.state == cluster.Paused && how == cluster.ShutDown {
 		n.mu.Unlock()
@@ -185,6 +189,7 @@ func (n *Node) end(ctx context.Context, how cluster.State) error {
 		n.cluster.nodes.fabric.Resume(n.name) // for the next life
 	} else {
 		err = n.endBroker(ctx, broker, how)
+		n.noteLogs(broker.DB, how)
 		n.checkKept(broker.DB, how)
 	}
 	n.mu.Lock()

@@ -3,10 +3,13 @@ package mini
 import (
 	"fmt"
 	"slices"
+	"sync"
 
 	"github.com/minikafka/minikafka/election"
+	"github.com/minikafka/minikafka/internal/base/lists"
 	"github.com/minikafka/minikafka/internal/engine"
 	"github.com/minikafka/minikafka/log"
+	"github.com/minikafka/minikafka/replication/fabric"
 	"github.com/minikafka/minikafka/server/cluster"
 )
 
@@ -23,7 +26,7 @@ func (c *Cluster) PartitionNow(topic string, partition int32) (cluster.Partition
 	if p == nil {
 		return cluster.PartitionState{}, c.unknownPartition(topic, partition)
 	}
-	return c.partitionState(image, topic, id, p), nil
+	return c.partitionState(image, topic, id, c.outage(image)), nil
 }
 
 // Leader implements [cluster.Cluster].
@@ -86,7 +89,8 @@ func (c *Cluster) partitionID(topic string, partition int32) (log.PartitionID, e
 	return log.PartitionID{}, c.unknownPartition(topic, partition)
 }
 
-func (c *Cluster) partitionState(image *election.Image, topic string, id log.PartitionID, p *election.Partition) cluster.PartitionState {
+func (c *Cluster) partitionState(image *election.Image, topic string, id log.PartitionID, o engine.Outage) cluster.PartitionState {
+	p := image.Partition(id)
 	s := cluster.PartitionState{
 		Topic: topic, Partition: id.Partition,
 		Leader: p.Leader, LeaderEpoch: p.LeaderEpoch, PartitionEpoch: p.PartitionEpoch,
@@ -111,32 +115,36 @@ func (c *Cluster) partitionState(image *election.Image, topic string, id log.Par
 		}
 		s.Logs = append(s.Logs, l)
 	}
-	engine.Diagnose(&s, c.nodes.outage(p.Replicas))
+	engine.Diagnose(&s, o)
 	return s
 }
 
-// outage returns the nodes that some replicas lack.
-func (ns *nodeSet) outage(replicas []int32) engine.Outage {
-	var o engine.Outage
-	hasQuorum := ns.quorum()
-	for _, id := range replicas {
-		switch n := ns.broker(id); {
-		case n == nil:
-		case n.up() && (!hasQuorum || ns.isElectable(id)):
-			continue
-		case n.up():
-			o.CutOff = append(o.CutOff, id)
-		case n.disk.isFull():
-			o.Full = append(o.Full, id)
-		case n.State() == cluster.PoweredOff:
-			o.PoweredOff = append(o.PoweredOff, id)
+// outage returns the faults that stand now.
+func (c *Cluster) outage(image *election.Image) engine.Outage {
+	ns := &c.nodes
+	o := engine.Outage{NoQuorum: !ns.quorum(), Risks: sync.OnceValue(func() []engine.Risk { return c.findRisks(image) })}
+	for _, n := range ns.brokers() {
+		switch {
+		case !n.up():
+			o.Down = append(o.Down, n.ID())
+		case !o.NoQuorum && !ns.isElectable(n.ID()):
+			o.CutOff = append(o.CutOff, n.ID())
 		}
-		o.Brokers = append(o.Brokers, id)
+		if n.running() == nil {
+			o.Stopped = append(o.Stopped, n.ID())
+		}
+		if n.disk.bad.Load() {
+			o.BadDisks = append(o.BadDisks, n.ID())
+		}
 	}
-	switch {
-	case !hasQuorum && len(ns.controllers) == 1:
+	for _, ends := range ns.fabric.ImpairedLinks() {
+		brokers := lists.Filter(ends[:], func(n fabric.Node) bool { return n.Role != fabric.RoleController })
+		o.BadLinks = append(o.BadLinks, lists.Map(brokers, func(n fabric.Node) int32 { return n.ID }))
+	}
+	switch isMajorityUp := 2*len(lists.Filter(ns.controllers, (*Node).up)) > len(ns.controllers); {
+	case !isMajorityUp && len(ns.controllers) == 1:
 		o.Controllers = "the controller"
-	case !hasQuorum:
+	case !isMajorityUp:
 		o.Controllers = "a majority of the controllers"
 	}
 	return o

@@ -57,10 +57,11 @@ func (c *Cluster) statusNow() cluster.Status {
 	if image == nil {
 		return s
 	}
+	outage := c.outage(image)
 	for t := range image.Topics.All() {
-		for i, p := range t.Partitions {
+		for i := range t.Partitions {
 			id := log.PartitionID{Topic: t.ID, Partition: int32(i)}
-			s.Partitions = append(s.Partitions, c.partitionState(image, t.Name, id, p))
+			s.Partitions = append(s.Partitions, c.partitionState(image, t.Name, id, outage))
 		}
 	}
 	return s

@@ -85,8 +85,8 @@ func (e noLeader) Error() string {
 	if len(p.Replicas) == 1 {
 		return why[0] + ", and it has the partition's only replica. " + engine.NeedsReplicas
 	}
-	return strings.Join(why, ", ") + ". Only an in-sync replica can lead, and followers that are held or slow for " +
-		"replica.lag.time.max.ms are not in sync. Bring back all brokers that were last in sync, or elect an unclean leader"
+	return strings.TrimSpace(strings.Join(why, ", ") + ". Only an in-sync replica can lead, and followers that are held or slow for " +
+		"replica.lag.time.max.ms are not in sync. " + p.Trouble)
 }
 
 // WaitISR implements [cluster.Cluster].
