@@ -159,7 +159,7 @@ test('advice: a script that is copied from a green audit fails for a duplicate',
   await ui.act('release', '.verbs')
   assert.equal((await run('sh', '-c', await ui.copy('Shell script'))).code, 0)
   await ui.arm('crash-before-answer')
-  assert.match(await ui.verdict(), /exits with 1 until you run your program/)
+  assert.match(await ui.verdict(), /fails until you run your program/)
   await ui.press('Close')
   const program = 'minikafka produce --acks=1 orders book || minikafka produce --acks=1 orders book'
   const { code, output } = await run('sh', '-c', (await ui.copy('Shell script')).replace(/# Run your program.*/, program))
@@ -224,13 +224,14 @@ test('advice: a folded target does not apply, all nodes are reported, and a miss
   await expectRefusal(ui, { topic: '__transaction_state' }, 'is an internal topic')
 })
 
-test('advice: a reset refuses a year before 1970, and says where a late time leads', async t => {
+test('advice: a reset refuses a year before 1970 or far ahead, and says where a late time leads', async t => {
   const { cluster, ui } = await begin(t, [...oneBroker, '--topic=orders'], ['produce orders a b c', 'groups reset billing orders --to=2'], 'Groups')
   await ui.press('Reset offsets')
   await ui.page.getByLabel('To', { exact: true }).selectOption('time')
   for (const year of ['0027', '0202', '1027']) await expectRefusal(ui, { at: `${year}-01-08T12:00` }, `${year}-01-08 12:00 is before 1970`)
+  await expectRefusal(ui, { at: '2972-01-08T12:00' }, 'to skip all records, choose end')
   assert.match(await cluster.command('groups'), /committed 2,/)
-  await ui.submit({ at: '2072-01-08T12:00' })
+  await ui.submit({ at: new Date(Date.now() + 3600e3).toJSON().slice(0, 16) })
   await ui.see('#toast', 'continues with orders/0 at 3 (its end)')
 })
 

@@ -175,6 +175,7 @@ func (t *trace) find(kind audit.Kind, m *message, o occurrence, cause string, fi
 	}
 	f.Basis.HadNoTopic = o.wentNowhere()
 	f.Basis.LastErrorCode = m.lastAnswered().errorCode
+	f.Basis.IsConnected = kind == audit.Abandoned && t.connected[o.producer.ClientID]
 	if o.setback != nil && o.setback.Kind == advice.Failed {
 		f.Basis.Response.ErrorCode = o.setback.ErrorCode
 	}

@@ -25,6 +25,8 @@ type Finding struct {
 	Response Response
 	// LastErrorCode is that of the last response that the first of the records has got.
 	LastErrorCode int16
+	// IsConnected is set for abandoned records whose client still has a connection.
+	IsConnected bool
 	// Replicas are the brokers of that request's partition, or nil if they are not known.
 	Replicas []int32
 	// ExplainedBy is the kind of the finding from which missing or extra records have their cause and time, or "".

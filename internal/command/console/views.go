@@ -10,9 +10,11 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/minikafka/minikafka/internal/audit/advice"
+	"github.com/minikafka/minikafka/internal/audit/basis"
 	"github.com/minikafka/minikafka/internal/base/lists"
 	"github.com/minikafka/minikafka/internal/command/control"
 	"github.com/minikafka/minikafka/internal/engine"
@@ -96,11 +98,17 @@ func (v views) outcome(_ context.Context, q struct{ Ticket string }) (outcome, e
 	}
 }
 
-// status has the time of the audit's clock, which may not be the browser's.
-func (v views) status(context.Context, struct{}) (object, error) {
+// status has the time of the audit's clock, which may not be the browser's. For a click, it counts the batches that producers have sent.
+func (v views) status(_ context.Context, q struct{ IsClick bool }) (object, error) {
+	var batches int64
+	if q.IsClick {
+		for _, p := range v.cluster.Batches().Producers {
+			batches += p.Batches
+		}
+	}
 	return object{
 		"status": v.cluster.Status(), "accidents": accidents(v.cluster), "time_ms": time.Now().UnixMilli(),
-		"run": v.run, "disk_error": control.DiskTrouble(v.cluster),
+		"run": v.run, "disk_error": control.DiskTrouble(v.cluster), "batches": batches,
 	}, nil
 }
 
@@ -164,6 +172,8 @@ type finding struct {
 	audit.Finding
 	Records    []victim `json:"records"`
 	SafeConfig string   `json:"safe_config,omitempty"`
+	// MayRetry is set for abandoned records whose client is still connected, and has got an error that clients retry.
+	MayRetry bool `json:"may_retry,omitempty"`
 }
 
 // victim is a record of a finding. Its key and value may be cut.
@@ -184,7 +194,8 @@ func findingOf(f audit.Finding) finding {
 		return v
 	})
 	f.All = nil
-	return finding{f, victims, advice.SafeConfigs(f.SafeConfigFor)}
+	isRetriable := f.Basis.LastErrorCode == basis.NoResponse || kerr.IsRetriable(kerr.ErrorForCode(f.Basis.LastErrorCode))
+	return finding{f, victims, advice.SafeConfigs(f.SafeConfigFor), f.Basis.IsConnected && isRetriable}
 }
 
 // audit returns the worst findings, and what they have cost: the page rests accordingly.

@@ -58,6 +58,7 @@ func (e *Executor) resetGroup(req Request) (string, any, error) {
 		return "", nil, err
 	}
 	var places []string
+	isFarAhead := time.Until(time.UnixMilli(to.timeMs)) > 24*time.Hour // and after all records
 	for i, o := range offsets {
 		offset, isLate, err := e.locate(req.Context(), o.Topic, o.Partition, to)
 		if err != nil {
@@ -68,6 +69,10 @@ func (e *Executor) resetGroup(req Request) (string, any, error) {
 		if isLate {
 			places[i] += " (its end)"
 		}
+		isFarAhead = isFarAhead && isLate
+	}
+	if isFarAhead {
+		return "", nil, badRequest("--to %q is more than a day ahead, and after all records: correct the date, or to skip all records, choose end", req.To)
 	}
 	for _, o := range offsets {
 		if err := e.setOffset(req.Context(), g, o); err != nil {

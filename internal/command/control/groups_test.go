@@ -74,7 +74,8 @@ func TestPositionsOfAReset(t *testing.T) {
 		"groups reset readers --to=2020-01-01T12:00:00.000 -> bills/1 at 1",
 		"groups reset readers --to=2020-01-01T12:00:00-01:00 -> bills/1 at 2",
 		"groups reset readers --to=2020-01-01 -> bills/1 at 0",
-		"groups reset readers --to=2999-01-01 -> bills/1 at 3",
+		"groups reset readers --to="+time.Now().Add(23*time.Hour).Format(time.RFC3339)+" -> bills/1 at 3 (its end)",
+		`groups reset readers --to=2999-01-01 -> bad-request: --to "2999-01-01" is more than a day ahead`,
 		"groups reset readers --to=1h -> bills/1 at 2",
 		"groups reset readers --to=-1 -> bad-request: --to",
 		"groups reset readers bills nope -> bad-request: unknown topic",
@@ -86,6 +87,15 @@ func TestPositionsOfAReset(t *testing.T) {
 		"groups delete readers readers",
 		"groups -> there are no groups",
 	)
+}
+
+func TestAResetFarAheadNeedsARecordThere(t *testing.T) {
+	e := newExecutor(t)
+	script(t, e, "topics create bills:2,message.timestamp.after.max.ms=9223372036854775807")
+	write(t, e, "bills", 0, cluster.Record{})
+	write(t, e, "bills", 1, cluster.Record{Timestamp: time.Date(2200, 1, 1, 0, 0, 0, 0, time.UTC)})
+	script(t, e, "groups reset readers bills --to=2199-01-01 -> bills/0 at 1 (its end), bills/1 at 0",
+		"groups reset readers --to=2201-01-01 -> bad-request: --to", "groups readers -> bills/1: committed 0")
 }
 
 func TestAResetCausesNoFinding(t *testing.T) {

@@ -3,6 +3,7 @@ package control
 import (
 	"bytes"
 	"slices"
+	"sort"
 	"strconv"
 	"strings"
 	"unicode/utf16"
@@ -44,6 +45,14 @@ func contains(data, text []byte) bool {
 		data = unescape(data)
 	}
 	return bytes.Contains(data, text)
+}
+
+// LateHit returns where a value has a text for the last time, unless its first bytes have it too. Otherwise it returns -1.
+func LateHit(value []byte, firstBytes int, text string) int {
+	if len(value) <= firstBytes || contains(value[:firstBytes], []byte(text)) {
+		return -1
+	}
+	return sort.Search(len(value), func(i int) bool { return !contains(value[i:], []byte(text)) }) - 1
 }
 
 // unescape replaces JSON's escapes with their characters, and keeps all other bytes. The data need not be JSON.

@@ -76,17 +76,18 @@ function finding(f) {
   const open = () => go({ tab: 'Cluster', topic: f.topic, partition: Math.max(0, f.partition) })
   const unlisted = f.count - (f.records?.length ?? 0)
   const applies = (/** @type {string} */ step) => f.producer?.client_id !== ownClient || !/your code|retr(y|ies)|client library/.test(step)
-  return h(`article.finding.${isHarmless(f) ? 'warn' : 'bad'}`, {},
-    h('h3', {}, `${count(f.count, 'record')} ${f.kind} `, f.topic && button(nameOf(f), open, { class: 'link' })),
+  const isPending = f.may_retry && state.topics.get(f.topic)?.[f.partition]?.trouble
+  return h(`article.finding.${isHarmless(f) || isPending ? 'warn' : 'bad'}`, {},
+    h('h3', {}, `${count(f.count, 'record')} ${isPending ? 'not stored yet' : f.kind} `, f.topic && button(nameOf(f), open, { class: 'link' })),
     f.records?.map(r => h('div.cell', { title: preview(r.Value) },
       h('span', {}, r.Key && `${preview(r.Key)} = `, r.Value === null ? h('i', {}, 'tombstone') : preview(r.Value)),
       r.Offset >= 0 && h('small', {}, `offset ${r.Offset}`))),
     unlisted > 0 && unlisted < f.count && note(`and ${number(unlisted)} more`),
-    h('p', {}, f.cause),
+    h('p', {}, isPending ? `${nameOf(f)} refuses the write for now. The client is still connected, and may retry until the partition is repaired.` : f.cause),
     f.producer && h('p', {}, badge(f.producer.client_id), ' ', badge(`acks=${acksOf(f.producer)}`)),
     f.group && h('p', {}, badge(`group ${f.group}`)),
-    f.remedy?.split('\n').filter(applies).map(step => h('p', {}, h('b', {}, step))),
-    f.safe_config && h('details', {}, h('summary', {}, 'The safe config'), h('pre', {}, f.safe_config)))
+    !isPending && f.remedy?.split('\n').filter(applies).map(step => h('p', {}, h('b', {}, step))),
+    !isPending && f.safe_config && h('details', {}, h('summary', {}, 'The safe config'), h('pre', {}, f.safe_config)))
 }
 
 export function timelineCard() {

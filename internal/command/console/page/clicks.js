@@ -10,7 +10,7 @@ export const recording = JSON.parse(sessionStorage.getItem(about.run) ?? 'null')
 
 /** Looks at the cluster, and notes the topics that are new. @param {Command} [next] @returns {Promise<Moment>} */
 export async function moment(next) {
-  const { status, accidents, time_ms: timeMs } = await api('status')
+  const { status, accidents, batches, time_ms: timeMs } = await api('status', { isClick: true })
   if (recording.clicks.length === 0) {
     Object.assign(recording, { brokers: status.brokers.map(b => b.id), controllers: status.controllers?.length || 1, topics: [] })
   }
@@ -21,8 +21,12 @@ export async function moment(next) {
   const used = new Set([nameOf(state), ...next?.args ?? [], ...recording.clicks.flatMap(c => c.command?.args ?? [])])
   const states = Object.fromEntries([...status.brokers.map(n => [n.id, n.state]), ...(status.controllers ?? []).map(n => [`controller:${n.id}`, n.state])])
   const partitions = status.partitions?.filter(p => p.held || used.has(nameOf(p))) ?? []
-  return { timeMs, accidents, states, cut: status.cut ?? [], partitions }
+  const isImpaired = Boolean(status.cut || status.slow || status.brokers.some(b => b.disk))
+  return { timeMs, accidents, states, cut: status.cut ?? [], partitions, batches, isImpaired }
 }
+
+/** A toast has room for the new offsets of a few dozen partitions. */
+const toastLength = 800
 
 /** The line of each command that waits for its response, by its JSON. @type {Map<string, string>} */
 const waiting = new Map()
@@ -40,7 +44,7 @@ async function perform(command, send) {
   try {
     const { error, text = '' } = await send()
     if (error) throw new Error(reword(error))
-    toast(brief(text.replaceAll(':\n', ': ').replaceAll('\n', '; ')))
+    toast(brief(text.replaceAll(':\n', ': ').replaceAll('\n', '; '), toastLength))
   } finally {
     waiting.delete(id)
     show()

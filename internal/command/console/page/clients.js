@@ -140,7 +140,7 @@ function resetOffsets(group) {
 }
 
 export const producersTab = {
-  draw: () => !sending?.total ? card('Producers', null, note(sending ? 'No producer has sent anything yet.' : 'Loading…'))
+  draw: () => !sending?.total ? card('Producers', null, note(sending ? 'No producer has sent anything since the cluster started.' : 'Loading…'))
     : card('Producers', filterField('producer', 'a part of the client id', reload), list('producer', sending.total,
       ['Client', 'acks', 'Idempotent', 'Records', 'Batches', 'Records per batch', 'Bytes per batch', 'Refused', 'Compression'],
       sending.producers.map(producerRow))),

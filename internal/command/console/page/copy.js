@@ -6,7 +6,7 @@ import { forgetClicks, moment, recording } from './clicks.js'
 import { button, dialog, explain, h, note, patch, select, toast } from './dom.js'
 import { nameOf, number } from './format.js'
 import { goTest } from './golang.js'
-import { kindOf, replay, whatIsMissing } from './replay.js'
+import { kindOf, needsProgram, replay, whatIsMissing } from './replay.js'
 import { shellScript } from './shell.js'
 import { about, loops, state } from './state.js'
 
@@ -75,7 +75,7 @@ async function rehearse(test, shown, signal) {
     problems.push(`The test fails for another reason than a finding, at ${explain(error)}`, whatIsMissing(undefined, recording))
   }
   if (steps.some(s => s.verb === 'chaos')) problems.push('Another run may have other findings, because the test does not keep the times of your clicks within the chaos.')
-  if (test.kinds.length > 0 && !steps.some(s => s.verb === 'produce')) problems.push('The test writes no record, so the script exits with 1 until you run your program in it.')
+  if (needsProgram(test)) problems.push('The test writes no record, so it fails until you run your program in it.')
   if (problems.length > 0) return h('div.finding.warn', {}, problems.map(text => h('p', {}, text)))
   const failures = new Set(shown.filter(f => !isHarmless(f)).map(describe))
   return h(`p.finding.${parts.length > 0 ? 'warn' : 'good'}`, {}, failures.size > 0 ? `On a new cluster, the test has failed for the ${[...failures].join(' and the ')}.`

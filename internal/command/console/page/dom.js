@@ -100,7 +100,12 @@ export const form = (id, submit, ...content) => h('form', {
 
 /** @param {string} title @param {Child[]} content */
 export function dialog(title, ...content) {
-  const element = /** @type {HTMLDialogElement} */ (h('dialog', { 'aria-label': title, onclose: () => element.remove() },
+  const opener = document.activeElement?.id ?? '' // Its row may move meanwhile, and then has a new button.
+  const onclose = () => {
+    element.remove()
+    document.getElementById(opener)?.focus({ preventScroll: true })
+  }
+  const element = /** @type {HTMLDialogElement} */ (h('dialog', { 'aria-label': title, onclose },
     h('h2', {}, title), content, button('Close', () => element.close(), { class: 'close' })))
   document.body.append(element)
   element.showModal()

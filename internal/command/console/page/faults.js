@@ -1,5 +1,6 @@
 // A button for each fault, repair and accident of the command's table.
 
+import { reword } from './api.js'
 import { click } from './clicks.js'
 import { ask, badge, button, byId, card, field, form, h, note, valuesOf } from './dom.js'
 import { nameOf } from './format.js'
@@ -43,7 +44,7 @@ export function onlyAt(a) {
 function accident(a, i, all) {
   const open = a.state === 'armed' || a.state === 'under-way'
   return (open || i === all.length - 1) && h('li', {}, badge(a.state, open ? 'warn' : a.error ? 'bad' : 'good'),
-    h('span', {}, a.error ?? a.story, ' ', onlyAt(a)), open && button('end', () => click({ verb: 'accident end', args: [`${a.id}`] })))
+    h('span', {}, a.error ? reword(a.error) : a.story, ' ', onlyAt(a)), open && button('end', () => click({ verb: 'accident end', args: [`${a.id}`] })))
 }
 
 export function faultsCard() {

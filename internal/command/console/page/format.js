@@ -130,4 +130,4 @@ export function settings(label, text) {
 }
 
 /** Shortens a text to one line of a message. @param {string} text */
-export const brief = text => text.split('\n')[0].replace(/^(.{160}).+/u, '$1…')
+export const brief = (text, length = 160) => text.split('\n')[0].replace(new RegExp(`^(.{${length}}).+`, 'u'), '$1…')

@@ -1,6 +1,7 @@
 // Writes a replay as a Go test.
 
 import { bytesOf, hex, pair, textOf } from './format.js'
+import { needsProgram } from './replay.js'
 
 /** @param {string} text */
 const quote = text => JSON.stringify(text.toWellFormed()).replaceAll('\ufeff', '\\ufeff')
@@ -37,8 +38,8 @@ function structField([name, value]) {
   if (name === 'api') return `APIs: []string{${value.split(',').map(quote).join(', ')}}`
   if (name === 'broker' || name === 'partition') return `${exported(name)}s: []int32{${value}}`
   if (/^(delay|slow)-/.test(name)) return `${exported(name)}: ${duration(value).replace('*', ' * ')}`
-  const bare = /^(skip|count|probability|seed|top-level|fail-|full-)/.test(name)
-  return `${exported(name)}: ${bare ? value.replace('always', 'minikafka.Always') : quote(value)}`
+  if (/^(count|fail-|full-)/.test(name)) return `${exported(name)}: ${/\d/.test(value) ? BigInt(value) : 'minikafka.Always'}` // In Go, 010 is eight.
+  return `${exported(name)}: ${/^(skip|probability|seed|top-level)/.test(name) ? value : quote(value)}`
 }
 
 /** Returns the kind of a target, and its arguments in Go. @param {string} text */
@@ -163,8 +164,12 @@ function checkOf(kinds) {
   return others.length === 0 ? [] : [`if report := c.Audit(); report.Count(${others.map(quote).join(', ')}) > 0 {`, '\tt.Error(report)', '}']
 }
 
+/** The script fails likewise, because --fail-on has nothing to check. */
+const checkOfRecords = ['if len(c.Batches().Producers) == 0 {', '\tt.Error("no record was sent: run your program in this test")', '}']
+
 /** @param {Replay} replay @param {Setup} setup */
-export function goTest({ brokers, controllers, steps, kinds }, setup) {
+export function goTest(replay, setup) {
+  const { brokers, controllers, steps, kinds } = replay
   /** @type {(call: string, configs?: Strings) => string[]} */
   const set = (call, configs = {}) => Object.entries(configs).map(config => `${call}${config.map(quote).join(', ')})`)
   const options = [
@@ -173,7 +178,7 @@ export function goTest({ brokers, controllers, steps, kinds }, setup) {
     ...set('Config(', setup.configs), ...brokers.flatMap(id => set(`BrokerConfig(${id}, `, setup.broker_configs[id])),
     ...set('ControllerConfig(', setup.controller_configs), 'RequireNoLoss()',
   ].filter(Boolean)
-  const body = [...steps.flatMap(statements), ...checkOf(kinds)]
+  const body = [...steps.flatMap(statements), ...checkOf(kinds), ...needsProgram(replay) ? checkOfRecords : []]
   const code = body.join('\n').replace(/"(?:[^"\\]|\\.)*"|\/\/.*/g, '')
   const declarations = Object.entries(variables).flatMap(([name, lines]) => code.includes(name) ? lines : [])
   return `package replay_test

@@ -34,7 +34,13 @@ function header() {
   ]
 }
 
+/** A click needs its button to stay in place from the press to the release, however quickly records arrive. */
+let isPressed = false
+addEventListener('pointerdown', event => { isPressed = event.button === 0 && event.target instanceof Element && Boolean(event.target.closest('main button')) })
+for (const end of ['pointerup', 'pointercancel', 'blur']) addEventListener(end, () => { isPressed = false })
+
 function drawMain() {
+  if (isPressed) return
   if (loops.status.error) return patch(byId('main'), note('Topics and records appear when the cluster responds.'))
   if (allDown(state.nodes)) return patch(byId('main'), h('div', { id: 'Cluster' }, nodesCard(), note('All nodes are down, or no broker responds. Topics and records appear when a broker is back.')))
   const problem = loops.tab.error ? h('p.problem', {}, explain(loops.tab.error)) : null

@@ -10,6 +10,7 @@ import { about } from './state.js'
 const standInNote = 'This stands in for your producer.'
 const programNote = 'Run your program here: an accident waits for its request.'
 const sentNote = 'Run your program here: it has sent records at this point.'
+const earlierNote = 'Run your program here: it has sent records before the first click.'
 const heldNote = 'Add this when your program runs: held followers leave the ISR only after a write.'
 /** @type {Step[]} */
 const afterFault = [
@@ -29,12 +30,14 @@ export function replay(recording, now, audit) {
   const accidents = idsOf(clicks, arms)
   /** @type {Record<string, number[]>} */
   const numbered = { 'accident end': accidents, 'fault remove': idsOf(clicks, command => command.verb === 'fault add') }
-  const steps = faultsAt(recording.clicks[0])
+  const steps = faultsAt(recording.clicks[0]), start = steps.length
+  /** @type {Map<string, string>} */
+  const awaited = new Map()
   clicks.forEach((click, i) => {
     if (i > 0) addAccidents(steps, clicks[i - 1], click, victims, accidents)
     steps.push(...standIns(dueAt(click, victims), victims))
-    if (!steps.some(mayWrite) && hasGrown(clicks.slice(0, i), click)) steps.push({ verb: '', args: [], note: sentNote })
-    steps.push(...waits(clicks[i - 1], click, steps.some(s => s.verb === 'produce')))
+    if (!steps.some(mayWrite) && i > 0 && click.batches > clicks[i - 1].batches) steps.push({ verb: '', args: [], note: sentNote })
+    steps.push(...waits(clicks[i - 1], click, awaited, steps.some(s => s.verb === 'produce')))
     const step = stepOf(click, numbered)
     if (!step) return
     steps.push(step)
@@ -42,6 +45,7 @@ export function replay(recording, now, audit) {
   })
   const armed = now.accidents.some(a => a.state === 'armed' && accidents.includes(a.id))
   if (armed) steps.push({ verb: '', args: [], note: programNote })
+  if (!steps.some(mayWrite) && now.batches > 0) steps.splice(start, 0, { verb: '', args: [], note: earlierNote })
   if (accidents.length > 0) steps.push({ verb: 'accident end', args: [] })
   const shown = audit?.findings.filter(f => !isHarmless(f)).map(kindOf) ?? []
   // To check for findings in a cluster without any record would fail the script.
@@ -53,14 +57,8 @@ export function replay(recording, now, audit) {
 /** A step without a verb is a place for the user's program. @param {Step} step */
 const mayWrite = step => step.verb === 'produce' || !step.verb
 
-/** Whether a partition has a longer log than at all earlier clicks that know it. @param {Click[]} earlier @param {Click} click */
-function hasGrown(earlier, click) {
-  const endsOf = (/** @type {Partition} */ p) => p.logs.map(l => l.log_end).filter(end => end >= 0)
-  return click.partitions.some(p => {
-    const before = earlier.flatMap(c => c.partitions).filter(old => nameOf(old) === nameOf(p)).flatMap(endsOf)
-    return before.length > 0 && Math.max(...endsOf(p)) > Math.max(...before)
-  })
-}
+/** Whether a test fails until the user's program writes a record in it. @param {Replay} test */
+export const needsProgram = ({ kinds, steps }) => kinds.length > 0 && !steps.some(s => s.verb === 'produce')
 
 /** Says what a test lacks to behave as the cluster on the page. @param {Finding | undefined} f a finding that it misses @param {Recording} recording */
 export function whatIsMissing(f, { clicks }) {
@@ -141,16 +139,24 @@ function addAccidents(steps, last, next, victims, accidents) {
   }
 }
 
-/** Waits for the in-sync replicas that have changed between two clicks, and for the loss of a leader. @param {Click | undefined} last @param {Click} next @param {boolean} hasWritten @returns {Step[]} */
-function waits(last, next, hasWritten) {
-  if (last?.command?.verb === 'chaos') return [] // Its ISRs pass too quickly.
+/**
+ * Waits for in-sync replicas that have changed, and for the loss of a leader. A test does not pass through the same states as the page
+ * on its way, so it waits only for those that last. Which of several restarted brokers leads first is chance, too.
+ * @param {Click | undefined} last @param {Click} next @param {Map<string, string>} awaited the state of each partition in the test so far
+ * @param {boolean} hasWritten @returns {Step[]}
+ */
+function waits(last, next, awaited, hasWritten) {
   const timeout = about.setup.kafka_timings ? '60s' : '10s' // In Kafka, a slow follower stays in sync for up to 45 seconds.
+  const isAmongRestarts = last?.command?.verb === 'restart' && next.command?.verb === 'restart'
   return next.partitions.flatMap(/** @returns {Step | Step[]} */ p => {
-    const before = last?.partitions.find(old => nameOf(old) === nameOf(p)) ?? { leader: p.replicas[0], isr: p.replicas }
+    const isr = p.isr ?? [], before = awaited.get(nameOf(p)) ?? `${p.replicas.toSorted()}`, now = p.leader < 0 ? 'none' : `${isr.toSorted()}`
+    const isSettled = (/** @type {number} */ id) => next.states[id] === 'running' ? isr.includes(id) || p.held || next.isImpaired : !isr.includes(id)
+    const lasts = !isAmongRestarts && (p.leader < 0 || p.replicas.every(isSettled))
+    awaited.set(nameOf(p), lasts ? now : 'unknown')
+    if (!lasts || now === before || last?.command?.verb === 'chaos') return [] // The ISRs of chaos pass too quickly.
     const how = p.held && !hasWritten ? { isOff: true, note: heldNote, optional: true } : { optional: true }
-    if (p.leader < 0) return before.leader < 0 ? [] : { verb: 'wait leader', args: [nameOf(p)], flags: { none: 'true', timeout }, ...how }
-    if (!p.isr?.length || `${p.isr.toSorted()}` === `${before.isr?.toSorted()}`) return []
-    return { verb: 'wait isr', args: [nameOf(p), ...p.isr.map(String)], flags: { timeout }, ...how }
+    if (p.leader < 0) return { verb: 'wait leader', args: [nameOf(p)], flags: { none: 'true', timeout }, ...how }
+    return { verb: 'wait isr', args: [nameOf(p), ...isr.map(String)], flags: { timeout }, ...how }
   })
 }
 
