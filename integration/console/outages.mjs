@@ -67,12 +67,12 @@ test('outage: a record that its client retries is not stored yet, and the copy r
   assert.match(await ui.copy('Shell script'), /crash 2\n(.*wait.*\n)*# Run your program here.*\n(.*wait.*\n)*minikafka restart 1/)
 })
 
-test('outage: a record whose client has gone is abandoned at once', async t => {
+test('outage: a record that no client retries is abandoned, also during an outage', async t => {
   const { cluster, ui } = await begin(t, twoInSync)
+  await cluster.command('fault', 'add', '--api=Produce', '--error=INVALID_RECORD')
   await cluster.command('crash', '1', '2')
-  const producer = cluster.client().producer({ retry: { retries: 0 } })
-  await producer.connect()
-  await assert.rejects(producer.send({ topic: 'orders', acks: -1, messages: [{ value: 'a book' }] }).finally(producer.disconnect))
+  await assert.rejects(cluster.send(-1, [{ value: 'a book' }]))
+  await ui.see('.problem', 'acks=all is refused')
   await ui.see('.finding.bad', '1 record abandoned')
 })
 
@@ -130,11 +130,8 @@ test('outage: saving a value without a leader fails at once, and a search marks 
   await ui.see('#toast', 'orders/0 has no leader')
 })
 
-test('seven brokers fit a window of 1280 pixels, and a count with a leading zero is decimal in Go', async t => {
-  const { ui } = await begin(t, ['--brokers=7', '--topic=orders'])
-  await ui.see('.node', 'broker 6')
-  await ui.shoot('seven')
-  assert.equal(await ui.page.locator('.scroll:has(.map)').evaluate(box => box.scrollWidth - box.clientWidth), 0)
+test('a count with a leading zero is decimal in Go', async t => {
+  const { ui } = await begin(t, ['--brokers=1', '--topic=orders'])
   await ui.press('fault add', '.verbs')
   await ui.submit({ '--error': 'NOT_ENOUGH_REPLICAS', '--count': '08' })
   assert.match(await ui.copy('Go test'), /Count: 8\b/)

@@ -25,7 +25,7 @@ type Finding struct {
 	Response Response
 	// LastErrorCode is that of the last response that the first of the records has got.
 	LastErrorCode int16
-	// IsConnected is set for abandoned records whose client still has a connection.
+	// IsConnected is set for abandoned records whose client has a connection, or has just made one.
 	IsConnected bool
 	// Replicas are the brokers of that request's partition, or nil if they are not known.
 	Replicas []int32

@@ -172,7 +172,7 @@ type finding struct {
 	audit.Finding
 	Records    []victim `json:"records"`
 	SafeConfig string   `json:"safe_config,omitempty"`
-	// MayRetry is set for abandoned records whose client is still connected, and has got an error that clients retry.
+	// MayRetry is set for abandoned records whose client is connected, and has got an error that clients retry.
 	MayRetry bool `json:"may_retry,omitempty"`
 }
 

@@ -51,15 +51,14 @@ func (n *Node) noteLogs(db *log.DB, how cluster.State) {
 }
 
 func (r *risks) noteCommitted(id log.PartitionID, e log.Extent) {
-	for epoch, end := range epochEnds(e) {
-		r.committed[logEpoch{id, epoch}] = max(r.committed[logEpoch{id, epoch}], min(end, e.HighWatermark))
+	for epoch, end := range epochEnds(e, e.HighWatermark) {
+		r.committed[logEpoch{id, epoch}] = max(r.committed[logEpoch{id, epoch}], end)
 	}
 }
 
-// epochEnds returns where the records of each epoch end in a log. It leaves out epochs without records.
-func epochEnds(e log.Extent) map[int32]int64 {
+// epochEnds returns where the records of each epoch end in a log, up to an offset. It leaves out epochs without records.
+func epochEnds(e log.Extent, end int64) map[int32]int64 {
 	ends := map[int32]int64{}
-	end := e.End
 	for _, start := range slices.Backward(e.Epochs) {
 		if max(start.Offset, e.Start) < end {
 			ends[start.Epoch] = end
@@ -132,16 +131,13 @@ func (c *Cluster) completeReplicas(id log.PartitionID, p *election.Partition) []
 	wanted := map[int32]int64{}
 	for _, broker := range p.Replicas {
 		e := logOf(broker)
-		ends := epochEnds(e)
-		for _, start := range e.Epochs {
-			if end := min(ends[start.Epoch], c.risks.committed[logEpoch{id, start.Epoch}]); end > max(start.Offset, e.Start) {
-				wanted[start.Epoch] = max(wanted[start.Epoch], end)
-			}
+		for epoch, end := range epochEnds(e, e.End) {
+			wanted[epoch] = max(wanted[epoch], min(end, c.risks.committed[logEpoch{id, epoch}]))
 		}
 	}
 	return lists.Filter(p.Replicas, func(broker int32) bool {
 		e := logOf(broker)
-		ends := epochEnds(e)
+		ends := epochEnds(e, e.End)
 		for epoch, end := range wanted {
 			if end > max(ends[epoch], e.Start) { // What lies before its start was deleted on purpose.
 				return false

@@ -83,7 +83,7 @@ function finding(f) {
       h('span', {}, r.Key && `${preview(r.Key)} = `, r.Value === null ? h('i', {}, 'tombstone') : preview(r.Value)),
       r.Offset >= 0 && h('small', {}, `offset ${r.Offset}`))),
     unlisted > 0 && unlisted < f.count && note(`and ${number(unlisted)} more`),
-    h('p', {}, isPending ? `${nameOf(f)} refuses the write for now. The client is still connected, and may retry until the partition is repaired.` : f.cause),
+    h('p', {}, isPending ? `${nameOf(f)} refuses the write for now. Its client may still retry, so repair the partition before the client gives up.` : f.cause),
     f.producer && h('p', {}, badge(f.producer.client_id), ' ', badge(`acks=${acksOf(f.producer)}`)),
     f.group && h('p', {}, badge(`group ${f.group}`)),
     !isPending && f.remedy?.split('\n').filter(applies).map(step => h('p', {}, h('b', {}, step))),

@@ -2,9 +2,9 @@
 
 import { api } from './api.js'
 import { badge, button, byId, dialog, h, note, patch, table, toast } from './dom.js'
-import { bytesOf, count, dateTime, indent, nameOf, preview, show, splitSchema, zone } from './format.js'
+import { bytesOf, count, dateTime, indent, preview, show, splitSchema, zone } from './format.js'
 import { excerpt, findHit, highlight } from './hits.js'
-import { lacksLeader, state } from './state.js'
+import { state } from './state.js'
 
 /**
  * Shows the records that exist, and counts the others.
@@ -85,8 +85,6 @@ export async function recheckInspected(signal) {
 
 /** Downloads a whole value. @param {string} topic @param {Stored} r */
 async function save(topic, r) {
-  const partition = state.topics.get(topic)?.[r.Partition]
-  if (partition && lacksLeader(partition)) throw new Error(`${nameOf(partition)} has no leader, so the value cannot be read.`)
   const value = await api('value', { topic, partition: r.Partition, offset: r.Offset })
   const href = URL.createObjectURL(new Blob([bytesOf(value ?? '')], { type: 'application/octet-stream' }))
   h('a', { href, download: `${topic}-${r.Partition}-${r.Offset}.bin` }).dispatchEvent(new MouseEvent('click'))
