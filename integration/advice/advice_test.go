@@ -22,13 +22,8 @@ import (
 
 const topic = "orders"
 
-// releaseFlag tries a release before the oldest that a config names. These fail, and those in between are untested:
-//   - sarama 1.49.0 and 1.60.0: a record never gets a result.
-//   - franz-go 1.21.6 and 1.22.3: a transaction whose commit loses its responses for long is aborted, repeated and stored twice.
-//   - aiokafka 0.8.0: a transaction hangs while a crashed broker stays down.
-//   - kafka-python 2.2.0: transactions exceed their time limit of 30 s, even without a fault.
-//   - @platformatic/kafka 2.7.0 never leaves a dead leader, and with 2.11.0 all sends fail on a connection that stays silent.
-var releaseFlag = flag.String("release", "", "the release that TestAdvice tries as the oldest, instead of the one that the config names")
+// releaseFlag tries a release before the oldest that a config names. internal/audit/advice/safe.go lists those that fail.
+var releaseFlag = flag.String("release", "", "the release that is tried as the oldest, instead of the one that the config names")
 
 // adviceSample has the modes that are explored unless -client is given.
 var adviceSample = map[string]string{"franz-go": "produce", "sarama": "transact", "kafka-go": "produce"}

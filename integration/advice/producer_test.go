@@ -1,6 +1,7 @@
 package advice_test
 
 import (
+	"cmp"
 	"flag"
 	"slices"
 	"strings"
@@ -8,6 +9,7 @@ import (
 
 	"github.com/minikafka/minikafka"
 	"github.com/minikafka/minikafka/integration/libraries"
+	"github.com/minikafka/minikafka/internal/audit/advice"
 	"github.com/minikafka/minikafka/internal/command/reportcard"
 	"github.com/minikafka/minikafka/server/audit"
 )
@@ -23,17 +25,26 @@ type excuse struct {
 
 var excuses = []excuse{
 	{sendAgain, "undelivered", []string{"single", "overlapping", "several"}},
-	// On a busy machine, the long outage can outlast the 40 s after which aiokafka fails a send.
-	{replaceProducer, "unrecovered", []string{"after-refusal", "long-outage"}},
+	// On a busy machine, a long outage can outlast the 40 s after which aiokafka fails a send.
+	{replaceProducer, "unrecovered", []string{"after-refusal", "long-outage", "steady-outage"}},
 	{restartTransactions, "undelivered", []string{"commits"}},
 	// kafka-python sometimes forgets a commit after its coordinator has crashed.
 	{limitTransactions, "hung", []string{"commits"}},
 }
 
+// shortTimeouts expire in the long outage. The other libraries have no delivery timeout, or need more than a setting for it.
+var shortTimeouts = map[string]string{
+	"Java":               "delivery.timeout.ms=31000",
+	"confluent-kafka":    "delivery.timeout.ms=31000",
+	"confluent-kafka-go": "delivery.timeout.ms=31000",
+	"kafka-python":       "delivery_timeout_ms=31000",
+}
+
 // TestSafeConfigsPassTheProducerTest gives the producer test each library with its printed config, and with no other setting.
+// The runs in which sends fail in a stream are repeated with the oldest release that the config allows.
 func TestSafeConfigsPassTheProducerTest(t *testing.T) {
 	if !libraries.HasFlag() {
-		t.Skip("it takes two minutes for each client: run make producers")
+		t.Skip("it takes four minutes for each client: run make producers")
 	}
 	golang := ""
 	for _, c := range libraries.Chosen(t) {
@@ -56,14 +67,28 @@ func TestSafeConfigsPassTheProducerTest(t *testing.T) {
 					a.passes(t, libraries.ProducerTest{Mode: "transact", Only: []string{"commits"}})
 				})
 			}
+			if oldest := cmp.Or(*releaseFlag, advice.Libraries[c.Name].Safe.Since); oldest != a.program.Version {
+				t.Run("oldest", func(t *testing.T) {
+					advised{Client: c, program: c.Release(t, a.program, oldest)}.survivesFailuresInAStream(t)
+				})
+			}
+			if shortTimeouts[c.Name] != "" {
+				t.Run("expiry", a.survivesFailuresInAStream)
+			}
 		})
 	}
 }
 
-// passes runs a test with the safe config, and allows only the findings that the config's comment excuses.
-func (a advised) passes(t *testing.T, test libraries.ProducerTest) {
+// survivesFailuresInAStream shortens the delivery timeout, so that the outage shows what a longer one does to the safe config.
+func (a advised) survivesFailuresInAStream(t *testing.T) {
+	test := libraries.ProducerTest{Mode: "produce", Only: []string{"steady-outage", "steady-refusal"}}
+	a.passes(t, test, strings.Fields(shortTimeouts[a.Name])...)
+}
+
+// passes runs a test with the safe config and some further settings. It allows only the findings that the config's comment excuses.
+func (a advised) passes(t *testing.T, test libraries.ProducerTest, settings ...string) {
 	test.Program = a.program
-	test.Program.Env = append(slices.Clip(a.program.Env), "SETTINGS="+strings.Join(a.safeSettings(), "\n"))
+	test.Program.Env = append(slices.Clip(a.program.Env), "SETTINGS="+strings.Join(slices.Concat(a.safeSettings(), settings), "\n"))
 	if a.must(keepToOnePartition) {
 		test.Program.Env = append(test.Program.Env, "ONE_KEY=1")
 	}

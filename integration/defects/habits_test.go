@@ -12,6 +12,9 @@ var (
 	patientKafkajs   = []string{"new Kafka({ retry: { retries: 300, maxRetryTime: 1000 } })", "producer({ idempotent: true, retry: { retries: 300 } })"}
 )
 
+// expiringKafkaPython gives its records up in the long outage.
+var expiringKafkaPython = []string{"enable_idempotence=True", "max_in_flight_requests_per_connection=1", "delivery_timeout_ms=31000"}
+
 // habits have a row for each defect of a producer in FOUND.md. A comment says why the producer test does not show a defect.
 var habits = []habit{
 	{library: "sarama", name: "idempotent", settings: idempotentSarama, defects: []defect{
@@ -27,6 +30,9 @@ var habits = []habit{
 		// The next broker must also refuse the record once.
 		{title: "sarama does the same after a lost connection", kind: "reordered", mayShow: true},
 		{title: "sarama never sends a record", kind: "hung", shownBy: "overlapping"},
+	}},
+	{library: "sarama", name: "idempotent", release: "1.61.0", settings: idempotentSarama, defects: []defect{
+		{title: "sarama counts records as delivered that are not stored", kind: "lost", words: "sequence numbers", shownBy: "steady-refusal/write-refused"},
 	}},
 	{library: "sarama", name: "transactions", adapter: "sarama", defects: []defect{
 		{title: "sarama hangs in a transaction after a refused record", kind: "hung", shownBy: "large-calls/write-refused"},
@@ -45,6 +51,12 @@ var habits = []habit{
 	}},
 	{library: "kafka-python", name: "idempotent", settings: []string{"enable_idempotence=True"}, defects: []defect{
 		{title: "kafka-python refuses to recover", kind: "unrecovered", shownBy: "after-refusal/write-refused@2"},
+	}},
+	{library: "kafka-python", name: "expiry", release: "3.0.11", settings: expiringKafkaPython, defects: []defect{
+		{title: "kafka-python never ends its flush", kind: "hung", shownBy: "steady-outage"},
+	}},
+	{library: "kafka-python", name: "expiry", release: "3.0.12", settings: expiringKafkaPython, defects: []defect{
+		{title: "kafka-python never sends again", kind: "hung", shownBy: "steady-outage"},
 	}},
 	{library: "kafka-python", name: "transactions", adapter: "kafka_python.py", defects: []defect{
 		{title: "kafka-python forgets to commit", kind: "hung", words: "forgets to commit", shownBy: "single"},

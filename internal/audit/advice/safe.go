@@ -83,9 +83,11 @@ var safeKafkaGo = Config{
 // javaTimeouts is for a user who keeps a long request.timeout.ms. The producer would refuse to start.
 const javaTimeouts = "delivery.timeout.ms must exceed request.timeout.ms plus linger.ms."
 
+// safeJava avoids the releases of KAFKA-19012. They reuse the buffer of a batch that expires while it is being sent.
 var safeJava = Config{
 	Library:  "kafka-clients",
 	Since:    "2.1.1",
+	avoid:    "2.8.0 to 3.9.1, 4.0.0, 4.0.1, 4.1.0 and 4.1.1, which can send records to a wrong topic",
 	Language: "properties",
 	Lines: []Line{
 		{Code: "acks=all"},

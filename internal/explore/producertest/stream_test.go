@@ -127,6 +127,7 @@ func TestPassSaysIfNoDeliveryTimeoutHasExpired(t *testing.T) {
 			}
 		})
 	}
+	mustSay(t, testShop(t, safe, only(outageInStream)), "a delivery timeout of 31 s. franz-go needs")
 	mustOmit(t, testShop(t, ignoresErrorOfFirstSend, only(outageInStream, "single/write-refused@1")), noExpiry)
 }
 
