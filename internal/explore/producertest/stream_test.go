@@ -188,6 +188,7 @@ func TestRefusalInAStreamRequiresErrorsButNoRecovery(t *testing.T) {
 	mustFind(t, r, "lost")
 	mustSay(t, r, "one partition refuses all records with MESSAGE_TOO_LARGE")
 	mustOmit(t, r, "smaller")
+	mustFind(t, testShop(t, both(dropsWhatIsTooLarge, with(kgo.ProducerLinger(4*time.Second))), only("steady-refusal/too-large/20")), "lost")
 }
 
 func TestSkipsCoverTheStream(t *testing.T) {

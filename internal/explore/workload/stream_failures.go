@@ -46,12 +46,11 @@ func steadyOutage(r *Run) {
 // recognizes only the last batch of a producer as a retry, so even safe code could store the others twice.
 func (r *Run) crashWithRequestsInFlight() error {
 	r.sleep(time.Second)
-	hold, err := engine.Of(r.Cluster).Faults.Trap(faults.Fault{APIs: []string{"Produce"}, Count: faults.Always, DelayRequest: faults.UntilRemoved}, false)
+	hold, err := r.beginFault(faults.Fault{APIs: []string{"Produce"}, Count: faults.Always, DelayRequest: faults.UntilRemoved})
 	if err != nil {
 		return err
 	}
 	defer hold.Remove()
-	r.awaitFor(r.quiet(), func() bool { return hold.Hits() > 0 || r.hasEnded }) // The client may linger.
 	r.sleep(inFlight)
 	for _, broker := range r.Cluster.Brokers() {
 		if err := broker.Crash(); err != nil {
@@ -107,7 +106,7 @@ func steadyRefusal(r *Run) {
 func (r *Run) refuse(fault faults.Fault, times int) error {
 	r.sleep(refusalPause)
 	for range times {
-		handle, err := engine.Of(r.Cluster).Faults.Trap(fault, false)
+		handle, err := r.beginFault(fault)
 		if err != nil {
 			return err
 		}
@@ -116,4 +115,13 @@ func (r *Run) refuse(fault faults.Fault, times int) error {
 		r.sleep(refusalPause)
 	}
 	return nil
+}
+
+// beginFault adds a fault, and waits until it meets a request, because the code may be slow, or its client may linger.
+func (r *Run) beginFault(f faults.Fault) (*faults.Handle, error) {
+	handle, err := engine.Of(r.Cluster).Faults.Trap(f, false)
+	if err == nil {
+		r.awaitFor(r.quiet(), func() bool { return handle.Hits() > 0 || r.hasEnded })
+	}
+	return handle, err
 }
