@@ -125,6 +125,28 @@ func TestOutbox(t *testing.T) {
 	}
 }
 
+// Only the audit sees these losses, because the check is content with any one order.
+func TestAcceptedTopic(t *testing.T) {
+	t.Parallel()
+	open := func(t *testing.T, c *minikafka.Cluster) minikafka.Service {
+		s := outbox{connect: franzSender(kgo.RequiredAcks(kgo.LeaderAck()), kgo.DisableIdempotentWrite())}.open(t, c)
+		s.Check = func() error {
+			if len(c.Records("orders")) == 0 {
+				return errors.New("no order has arrived")
+			}
+			return nil
+		}
+		return s
+	}
+	for accepted, want := range map[string][]string{"lost:ord*": nil, "lost:logs": {"lost: `order-00"}, "lost:": {"cannot honour the option Accept"}} {
+		t.Run(accepted, func(t *testing.T) {
+			t.Parallel()
+			options := minikafka.ExploreOptions{Accept: []string{accepted}, Skip: allBut("crash-before-replication")}
+			expect(t, want, func() { minikafka.TestService(t, open, minikafka.Topic("orders", 1), minikafka.Exploring(options)) })
+		})
+	}
+}
+
 // lingerers do not wait for the acknowledgement, and stay open until the run has ended. All have their default timers, but for
 // a long linger.
 var lingerers = map[string]func(t *testing.T, brokers []string) (send func(id string) error, err error){
