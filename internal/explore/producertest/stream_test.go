@@ -133,11 +133,25 @@ func TestPassSaysIfNoDeliveryTimeoutHasExpired(t *testing.T) {
 
 func TestVirtualOutageEndsWithTheFirstFailedSend(t *testing.T) {
 	t.Parallel()
-	breaks := both(expiresAfter(2*time.Minute), keepsItsError)
+	breaks := func(s *shop) {
+		expiresAfter(2 * time.Minute)(s)
+		var hasExpired atomic.Bool
+		s.failsWhile(hasExpired.Load)
+		opened := time.Now()
+		s.report = func(r workload.Record, err error) {
+			if err != nil && time.Since(opened) > time.Minute { // The crash itself can fail a send too.
+				hasExpired.Store(true)
+			}
+			s.to.Result(r.ID, err)
+		}
+	}
 	mustPass(t, testShop(t, breaks, only(outageInStream)))
 	r := testShop(t, breaks, only(outageInStream), virtual)
 	mustFind(t, r, "unrecovered")
 	mustSay(t, r, "are down for 2m")
+	for _, skipped := range []string{"write-refused", "after-refusal"} { // Such code need not continue after a failed send.
+		mustPass(t, testShop(t, breaks, only(outageInStream), virtual, skip(skipped)))
+	}
 }
 
 func TestBackoffMayGrowWithAVirtualOutage(t *testing.T) {

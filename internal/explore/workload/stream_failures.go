@@ -62,10 +62,14 @@ func (r *Run) crashWithRequestsInFlight() error {
 }
 
 // awaitExpiry prolongs an outage in virtual time until a waiting record fails, and returns the time that it has added.
+// It spares code that need not continue after that.
 func (r *Run) awaitExpiry() (added time.Duration) {
 	const step = 5 * time.Second
+	if !r.IsVirtual || r.MayEndAtFailure {
+		return 0
+	}
 	mayExpire := func() bool { return len(r.waiting) > 0 && countFailures(r.waiting) == 0 }
-	for r.IsVirtual && LongOutage+added < longestOutage && r.holds(mayExpire) && !r.isOver() {
+	for LongOutage+added < longestOutage && r.holds(mayExpire) && !r.isOver() {
 		r.sleep(step)
 		added += step
 	}
