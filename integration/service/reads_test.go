@@ -105,7 +105,12 @@ func TestClientThatIsLeftOpen(t *testing.T) {
 	open := func(t *testing.T, c *minikafka.Cluster) (s minikafka.Service) {
 		db := newLedger(t)
 		c.Produce("orders", 0, minikafka.Values(orders[0])...)
+		isRestart := false
 		s.Start = func(write minikafka.Write) (func(context.Context) error, error) {
+			if isRestart { // Otherwise either client could get the partition.
+				c.Wait("the old client to join again", func() bool { return c.Group("billing").Owner("orders", 0) != "" })
+			}
+			isRestart = true
 			cl, err := joinBilling(c, kgo.HeartbeatInterval(200*time.Millisecond))
 			t.Cleanup(cl.Close)
 			return func(ctx context.Context) error {
@@ -116,6 +121,6 @@ func TestClientThatIsLeftOpen(t *testing.T) {
 		return s
 	}
 	expect(t, []string{"an earlier instance is still open", "Let run close its clients"}, func() {
-		minikafka.TestService(t, open, minikafka.Topic("orders", 1), only("outage"))
+		minikafka.TestService(t, open, minikafka.Topic("orders", 1), only("timeout-before"))
 	})
 }
