@@ -2,6 +2,7 @@ package log
 
 import (
 	"cmp"
+	"crypto/sha256"
 	"errors"
 	"slices"
 
@@ -148,7 +149,7 @@ func (k *compaction) keeps(r *Record, tombstones bool) bool {
 	if r.Key == nil {
 		return false
 	}
-	if newest, ok := k.offsets[string(r.Key)]; ok && r.Offset < newest {
+	if newest, ok := k.offsets[sha256.Sum256(r.Key)]; ok && r.Offset < newest {
 		return false
 	}
 	return r.Value != nil || tombstones

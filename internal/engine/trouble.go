@@ -27,7 +27,7 @@ type Outage struct {
 	NoQuorum    bool
 	Controllers string
 	// Risks is called only for a partition in trouble. It may be nil.
-	Risks func() []Risk
+	Risks func() Risks
 }
 
 // Diagnose sets the fields Unreadable and Trouble of a partition from its other fields.

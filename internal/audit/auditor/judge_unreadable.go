@@ -1,6 +1,8 @@
 package auditor
 
 import (
+	"github.com/twmb/franz-go/pkg/kerr"
+
 	"github.com/minikafka/minikafka/internal/audit/advice"
 	"github.com/minikafka/minikafka/internal/audit/basis"
 	"github.com/minikafka/minikafka/log"
@@ -33,6 +35,10 @@ func (e *evidence) unreadable() {
 		if a.tooOld {
 			f.Cause = a.failureText
 			setRemedy(&f, advice.Do("Upgrade the client, or configure it for Kafka 2.1 or later."))
+		}
+		if a.errorCode == kerr.MessageTooLarge.Code { // It may only be too large for the audit to decode.
+			f.Cause = a.failureText
+			setRemedy(&f, advice.Do(advice.SendSmaller))
 		}
 		key := batch{a.producer.ClientID, a.partition, a.batch.CRC}
 		switch {

@@ -80,6 +80,9 @@ func (s *topicStory) send(step string) {
 	case "garbage":
 		sent.Partitions[0].Records = []byte("no batch")
 		answer.ErrorCode = kerr.InvalidRecord.Code
+	case "too-large":
+		sent.Partitions[0].Records = []byte("no batch")
+		answer.ErrorCode = kerr.MessageTooLarge.Code
 	case "time-out":
 		x.Appends = []Append{{Topic: s.name, ID: log.PartitionID{Topic: s.id}, Batch: batch}}
 		answer.ErrorCode = kerr.RequestTimedOut.Code
@@ -161,6 +164,7 @@ func TestTopicOfARecord(t *testing.T) {
 		{"a forgotten topic gets a request", "create delete close-first stop-first", "?late requests to orders", ""},
 		{"a producer without acks keeps the old id", "create delete create acks=0-id", "lost a", "deleted and created again"},
 		{"a new client sends no batch", "create garbage", "abandoned 1", "refused with INVALID_RECORD"},
+		{"a batch is too large to be decoded", "create too-large", "abandoned 1", "Send smaller records"},
 		{"a client of a proxy deletes the topic", "proxy create ask-delete refuse", "abandoned a", existingTopic.In("")},
 		{"it may not delete the topic", "proxy create deny-delete refuse", "abandoned a", longRetries.In("")},
 		{"a fault only pretends to delete it", "proxy create forge-delete refuse", "abandoned a", longRetries.In("")},

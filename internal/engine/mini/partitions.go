@@ -122,7 +122,7 @@ func (c *Cluster) partitionState(image *election.Image, topic string, id log.Par
 // outage returns the faults that stand now.
 func (c *Cluster) outage(image *election.Image) engine.Outage {
 	ns := &c.nodes
-	o := engine.Outage{NoQuorum: !ns.quorum(), Risks: sync.OnceValue(func() []engine.Risk { return c.findRisks(image) })}
+	o := engine.Outage{NoQuorum: !ns.quorum(), Risks: sync.OnceValue(func() engine.Risks { return engine.NewRisks(c.findRisks(image)) })}
 	for _, n := range ns.brokers() {
 		switch {
 		case !n.up():

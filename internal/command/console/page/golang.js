@@ -38,8 +38,8 @@ function structField([name, value]) {
   if (name === 'api') return `APIs: []string{${value.split(',').map(quote).join(', ')}}`
   if (name === 'broker' || name === 'partition') return `${exported(name)}s: []int32{${value}}`
   if (/^(delay|slow)-/.test(name)) return `${exported(name)}: ${duration(value).replace('*', ' * ')}`
-  if (/^(count|fail-|full-)/.test(name)) return `${exported(name)}: ${/\d/.test(value) ? BigInt(value) : 'minikafka.Always'}` // In Go, 010 is eight.
-  return `${exported(name)}: ${/^(skip|probability|seed|top-level)/.test(name) ? value : quote(value)}`
+  if (/^(count|skip|seed|fail-|full-)/.test(name)) return `${exported(name)}: ${/\d/.test(value) ? BigInt(value) : 'minikafka.Always'}` // In Go, 010 is eight.
+  return `${exported(name)}: ${/^(probability|top-level)/.test(name) ? value : quote(value)}`
 }
 
 /** Returns the kind of a target, and its arguments in Go. @param {string} text */
