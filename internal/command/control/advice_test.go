@@ -150,7 +150,10 @@ func (u *user) valuesOn(broker, partition int32) (values []string) {
 	records, err := n.Records("orders", partition)
 	if err != nil {
 		_ = engine.Of(u.e.cluster).PeekStopped(u.t.Context(), broker, "orders", partition, func(l *log.Partition) {
-			for b := range l.Batches(0, l.LogEndOffset()) {
+			for b, err := range l.Batches(0, l.LogEndOffset()) {
+				if err != nil {
+					u.t.Fatal(err)
+				}
 				decoded, _ := engine.Decode(b, partition, 0)
 				records = append(records, decoded...)
 			}
