@@ -79,7 +79,7 @@ test('an unknown option is refused', async () => {
 test('the end of a test', async (t) => {
   const said = warnings(t)
   await assert.rejects(withCluster((kafka) => kafka.expect('orders', 'a book'), { topics: 'orders' }), /first.test.js:\d+: Missing: "a book"/)
-  await assert.rejects(withCluster((kafka) => kafka.expect('orders', 1).then(() => kafka.audit())), /call accept\("lost"\)/)
+  await assert.rejects(withCluster((kafka) => kafka.expect('orders', 1).then(() => kafka.audit())), /call accept\("lost:orders"\)/)
   await withCluster((kafka) => kafka.expect('orders', 1).then(() => kafka.accept('lost')))()
   assert.equal(said(), '')
   const misspelt = (kafka) => kafka.fault({ topic: 'ordres', effect: 'lose-answer' })
