@@ -21,16 +21,17 @@ import (
 type duty string
 
 const (
-	dropDuplicates         duty = "consumers must drop duplicates"
-	sendAgain              duty = "send a record again after an error"
-	repeatTransactions     duty = "abort it, and repeat it"
-	repeatCalls            duty = "call it again"
-	restartTransactions    duty = "repeat it with a new producer"
-	replaceProducer        duty = "After a send has failed, create a new producer"
-	limitTransactions      duty = "give it a time limit"
-	leaveSilentConnections duty = "create a new producer if a send takes too long"
-	keepToOnePartition     duty = "give it records of only one partition"
-	giveKeys               duty = "Give each record a key"
+	dropDuplicates          duty = "consumers must drop duplicates"
+	sendAgain               duty = "send a record again after an error"
+	repeatTransactions      duty = "abort it, and repeat it"
+	repeatCalls             duty = "call it again"
+	restartTransactions     duty = "repeat it with a new producer"
+	replaceProducer         duty = "After a send has failed, create a new producer"
+	replaceAfterTransaction duty = "After a transaction has failed, create a new producer"
+	limitTransactions       duty = "give it a time limit"
+	leaveSilentConnections  duty = "create a new producer if a send takes too long"
+	keepToOnePartition      duty = "give it records of only one partition"
+	giveKeys                duty = "Give each record a key"
 )
 
 var wrapping = strings.NewReplacer("\n//", "", "\n#", "")

@@ -64,7 +64,11 @@ func TestSafeConfigsPassTheProducerTest(t *testing.T) {
 			}
 			if c.Lacks != reportcard.Transactions {
 				t.Run("transactions", func(t *testing.T) {
-					a.passes(t, libraries.ProducerTest{Mode: "transact", Only: []string{"commits"}})
+					only := []string{"commits"}
+					if a.must(replaceAfterTransaction) { // That run needs many new producers.
+						only = append(only, "steady-refusal")
+					}
+					a.passes(t, libraries.ProducerTest{Mode: "transact", Only: only})
 				})
 			}
 			if oldest := cmp.Or(*releaseFlag, advice.Libraries[c.Name].Safe.Since); oldest != a.program.Version {

@@ -107,6 +107,9 @@ var habits = []habit{
 	{library: "platformatic", name: "transactions", adapter: "platformatic.js", defects: []defect{
 		{title: "@platformatic/kafka fails all later transactions", kind: "unrecovered", shownBy: "after-refusal/write-refused@2"},
 	}},
+	{library: "platformatic", name: "new-producers", adapter: "platformatic.js", defects: []defect{
+		{title: "@platformatic/kafka loses the transactions of a later producer", kind: "lost", words: "sequence numbers", shownBy: "steady-refusal"},
+	}},
 }
 
 // withoutAProgram are the defects that no ordinary program meets in the producer test.

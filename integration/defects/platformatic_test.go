@@ -225,7 +225,34 @@ func TestPlatformaticFailsAllLaterTransactions(t *testing.T) {
 
 	in, out = start(t, env, "node", "programs/platformatic_transactions.js", c.Bootstrap())
 	fmt.Fprintln(in, "a book")
-	out.expect("committed") // A new producer gets a new epoch.
+	out.expect("committed") // The second producer gets a new epoch.
+}
+
+// Each new producer claims the producer id 0 and the epoch 0. If its transactional id has that producer id, the coordinator takes
+// the third claim for a retry of the second, and grants the same epoch again. With another producer id, it refuses the second claim.
+func TestPlatformaticClaimsAProducerID(t *testing.T) {
+	t.Parallel()
+	env := install.Node(t)
+	c := minikafka.Start(t, minikafka.Topic("orders", 1))
+	c.Accept("lost")
+	sendWithNewProducer := func(value, want string, args ...string) {
+		in, out := start(t, env, append([]string{"node", "programs/platformatic_transactions.js", c.Bootstrap()}, args...)...)
+		fmt.Fprintln(in, value)
+		out.expect(want)
+	}
+	for _, value := range []string{"first", "second", "lost"} {
+		sendWithNewProducer(value, "committed", "shop")
+	}
+	sendWithNewProducer("other", "committed", "depot")
+	sendWithNewProducer("refused", "PRODUCER_FENCED", "depot")
+	sendWithNewProducer("safe shop", "committed", "shop", "safe")
+	sendWithNewProducer("safe depot", "committed", "depot", "safe")
+
+	want := []string{"first", "second", "other", "safe shop", "safe depot"}
+	c.Wait("the last commit", func() bool { return slices.Contains(minikafka.Strings(c.Records("orders")), "safe depot") })
+	if got := minikafka.Strings(c.Records("orders")); !slices.Equal(got, want) {
+		t.Errorf("the log has %q, want %q", got, want)
+	}
 }
 
 // The coordinator shuts down, and the consumer refreshes its metadata before it next contacts that broker. It then looks for

@@ -1,9 +1,10 @@
-// @platformatic/kafka with the settings of its safe config, and with one of the habits of calls.js as its argument.
+// @platformatic/kafka with most settings of its safe config, and with one of the habits of calls.js as its argument.
+// The habit "new-producers" is like "transactions", but replaces the producer after a failure.
 const { Producer, stringSerializers } = require('@platformatic/kafka')
 const { brokers, habit, serve } = require('./calls')
 
-const transacts = habit === 'transactions'
-const producer = new Producer({
+const transacts = habit === 'transactions' || habit === 'new-producers'
+const connect = () => new Producer({
   clientId: 'shop',
   bootstrapBrokers: brokers,
   serializers: stringSerializers,
@@ -13,6 +14,7 @@ const producer = new Producer({
   timeout: 60000,
   ...(transacts && { transactionalId: 'shop' })
 })
+let producer = connect()
 
 /** @param {import('./calls').Message[]} messages */
 async function transact (messages) {
@@ -22,6 +24,10 @@ async function transact (messages) {
     await transaction.commit()
   } catch (e) {
     await transaction.abort()
+    if (habit === 'new-producers') {
+      await producer.close()
+      producer = connect()
+    }
     throw e
   }
 }

@@ -63,8 +63,9 @@ async function produce () {
 
 // Sends each record in a transaction of its own, until it is committed.
 async function transact () {
-  const options = SETTINGS ? given.producer : { ...config, idempotent: true }
-  const producer = new Producer({ ...options, transactionalId: 'writer', serializers: stringSerializers })
+  const options = SETTINGS ? given.producer : { ...config, idempotent: true, producerId: -1n, producerEpoch: -1 }
+  const connect = () => new Producer({ ...options, transactionalId: 'writer', serializers: stringSerializers })
+  let producer = connect()
   for await (const line of createInterface({ input: process.stdin })) {
     const message = record(line)
     for (let committed = false; !committed;) {
@@ -76,6 +77,8 @@ async function transact () {
       } catch (e) {
         console.error('aborting', message.value, explain(e))
         await transaction.abort()
+        await producer.close()
+        producer = connect()
       }
     }
     console.log(message.value, 'delivered')

@@ -217,7 +217,10 @@ var safePlatformatic = Config{
 		{Code: "retries: 300,", Call: "new Producer", IsMinimum: true},
 		{Code: "retryDelay: 1000,", Call: "new Producer", IsMinimum: true},
 		{Code: "timeout: 60000,", Call: "new Producer", IsMinimum: true}, // This is also the timeout of a transaction, by default 5 s.
+		{Code: "producerId: -1n,", Call: "new Producer"},
+		{Code: "producerEpoch: -1,", Call: "new Producer"},
 		{Code: "acks: ProduceAcks.ALL,", Call: "send"},
 	},
-	duties: oneSendAtATime + " After a transaction has failed, create a new producer.",
+	duties: oneSendAtATime + " After a transaction has failed, create a new producer. " +
+		"Without the values of -1, a later producer with the same transactional id is fenced, or loses records.",
 }
