@@ -117,7 +117,10 @@ var safeLibrdkafka = Config{
 		{Code: "retries=2147483647"},
 		{Code: "max.in.flight.requests.per.connection=1"},
 	},
-	Floors:  []Floor{{"transaction.timeout.ms", "60000"}, {"message.timeout.ms", "300000"}, {"delivery.timeout.ms", "300000"}},
+	Floors: []Floor{
+		{"transaction.timeout.ms", "60000"}, {"message.timeout.ms", "300000"}, {"delivery.timeout.ms", "300000"},
+		{"socket.timeout.ms", "60000"}, // With a short one, each try of a commit can expire while the client waits to reconnect.
+	},
 	Aliases: []string{"request.required.acks", "message.send.max.retries", "max.in.flight"},
 	duties:  librdkafkaDuties,
 }
@@ -141,7 +144,7 @@ var safeDotnet = Config{
 		{Code: "MessageSendMaxRetries = 2147483647,"},
 		{Code: "MaxInFlight = 1,"},
 	},
-	Floors: []Floor{{"TransactionTimeoutMs", "60000"}, {"MessageTimeoutMs", "300000"}},
+	Floors: []Floor{{"TransactionTimeoutMs", "60000"}, {"MessageTimeoutMs", "300000"}, {"SocketTimeoutMs", "60000"}},
 	duties: librdkafkaDuties,
 }
 
