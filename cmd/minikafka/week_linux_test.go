@@ -91,6 +91,9 @@ func (s *served) workADay(day int) {
 	defer cancel()
 	cl := kafkaClient(t, s.bootstrap, kgo.MetadataMinAge(20*time.Millisecond), kgo.ProducerBatchCompression(kgo.NoCompression()))
 	defer cl.Close()
+	if _, _, err := cl.ProducerID(ctx); err != nil { // This release of franz-go gives up if a crash meets that request.
+		t.Fatal(err)
+	}
 	for _, fault := range [][]string{{"crash", "0"}, {"crash", "1"}, {"power-off", "2"}} {
 		var records []*kgo.Record
 		for i := range dailyRecords / 3 / 2 {
