@@ -118,7 +118,9 @@ var safeLibrdkafka = Config{
 		{Code: "max.in.flight.requests.per.connection=1"},
 	},
 	Floors: []Floor{
-		{"transaction.timeout.ms", "60000"}, {"message.timeout.ms", "300000"}, {"delivery.timeout.ms", "300000"},
+		{"transaction.timeout.ms", "60000"},
+		{"message.timeout.ms", "300000"},
+		{"delivery.timeout.ms", "300000"},
 		{"socket.timeout.ms", "60000"}, // With a short one, each try of a commit can expire while the client waits to reconnect.
 	},
 	Aliases: []string{"request.required.acks", "message.send.max.retries", "max.in.flight"},
